@@ -1,10 +1,11 @@
 /* http_load: sends the same requests to any HTTP or HTTPS server, and accounts for every one of them.
  * It is the load generator of whole_path.py. Unlike wrk it waits for the last responses, so its
- * counts can be compared with the server's; it has an open loop; and it never resumes a TLS session.
+ * counts can be compared with the server's; it has an open loop; and it resumes a TLS session only when told.
  *
  * The file of --requests holds whole requests, separated by NUL bytes. Together they are one *visit*:
- * a connection sends them one after the other, and then begins the next visit. If the last one says
- * "Connection: close", each visit has a connection of its own. Before a request is sent,
+ * a visitor sends them one after the other, and then begins the next visit. In place of a request,
+ * "connect" opens a new connection, and "resume" does so with the visitor's latest TLS session. Unless
+ * a visit begins with one of these, connections are opened in advance and kept. Before a request is sent,
  * - a run of 10 or more '#' gets the next number of a counter,
  * - a shorter run of '#' gets the last digits of the latest number, and
  * - a run of '@' gets a line of the file of --tokens, the next one for each visit.
@@ -21,12 +22,13 @@
 #include "base/clock.h"
 #include "base/config/options.h"
 #include "base/histogram.h"
+#include "tests/bench/load_connection.h"
 #include "tools/bench/http/request.h"
 #include "tools/bench/loop.h"
 #include "tools/bench/process.h"
 #include "tools/bench/report.h"
 
-#define STEPS_MAX      16
+#define STEPS_MAX      24
 #define COUNTER_DIGITS 10
 #define TIMEOUT_MS     30000
 #define TICK_NS        500000
@@ -42,9 +44,10 @@ struct step {
 };
 
 struct visitor {
-    struct http_exchange exchange;
+    struct load_request request;
     struct generator *generator;
-    struct http_client *client; /* of one connection, so that a visit stays on it */
+    struct load_connection *connection; /* several visitors can share a kept one */
+    SSL_SESSION *session;
     STAILQ_ENTRY(visitor) next_free;
     char *requests;
     size_t step;
@@ -53,7 +56,11 @@ struct visitor {
 
 struct generator {
     const char *url, *requests_path, *tokens_path;
-    uint64_t connections, rate, duration_ms, visits_max, counter;
+    uint64_t visitors, streams, rate, duration_ms, visits_max, counter;
+    struct load_server server;
+    bool keeps_connections;
+    uv_timer_t watch;
+    uint64_t connecting, finished_when_watched;
     struct text requests, tokens;
     struct step steps[STEPS_MAX];
     struct placeholder *placeholders;
@@ -96,10 +103,27 @@ static void parse_requests(struct generator *g)
     CHECK(g->steps_count > 0);
 }
 
+static void visitor_disconnect(struct visitor *v)
+{
+    if (v->connection != NULL) {
+        load_connection_close(v->connection, &v->session);
+        v->connection = NULL;
+    }
+}
+
+static void connected_cb(void *visitor, bool is_resumed);
+
 static void visitor_send(struct visitor *v)
 {
     struct generator *g = v->generator;
     const struct step *step = &g->steps[v->step];
+    bool resumes = strcmp(v->requests + step->at, "resume") == 0;
+    if (resumes || strcmp(v->requests + step->at, "connect") == 0) {
+        visitor_disconnect(v);
+        v->connection =
+            load_connection_open(&g->server, resumes ? v->session : NULL, connected_cb, v);
+        return;
+    }
     for (size_t i = v->step > 0 ? step[-1].placeholders_end : 0; i < step->placeholders_end; i++) {
         const struct placeholder *p = &g->placeholders[i];
         if (p->mark == '@') {
@@ -110,9 +134,8 @@ static void visitor_send(struct visitor *v)
             request_write_digits(v->requests + p->at, (int)p->size, g->counter);
         }
     }
-    v->exchange.request = v->requests + step->at;
-    v->exchange.request_size = step->size;
-    http_client_submit(v->client, &v->exchange);
+    v->request.text = (struct str){v->requests + step->at, (uint32_t)step->size};
+    load_connection_send(v->connection, &v->request);
 }
 
 static bool is_over(const struct generator *g, uint64_t now_ns)
@@ -138,11 +161,10 @@ static void begin_visits(struct generator *g, uint64_t now_ns)
 }
 
 /* Under its status and, for an error, its code: "409 SOLD_OUT". */
-static void count_answer(struct generator *g, enum http_failure failure,
-                         const struct http_reply *reply)
+static void count_answer(struct generator *g, const struct http_reply *reply)
 {
     char name[TALLY_NAME_SIZE_MAX];
-    struct str outcome = request_outcome(failure, reply);
+    struct str outcome = request_outcome(HTTP_ANSWERED, reply);
     size_t size = outcome.len < sizeof name - 5 ? outcome.len : sizeof name - 5;
     request_write_digits(name, 3, reply->status);
     name[3] = ' ';
@@ -150,21 +172,45 @@ static void count_answer(struct generator *g, enum http_failure failure,
     tally_add(&g->answers, (struct str){name, (uint32_t)(4 + size)}, 1);
 }
 
-static void answer_cb(struct http_exchange *x, enum http_failure failure,
-                      const struct http_reply *reply)
+static void end_step(struct visitor *v)
 {
-    struct visitor *v = container_of(x, struct visitor, exchange);
     struct generator *g = v->generator;
-    count_answer(g, failure, reply);
-    if (failure == HTTP_ANSWERED && ++v->step < g->steps_count) {
+    if (++v->step < g->steps_count) {
         visitor_send(v);
         return;
+    }
+    if (!g->keeps_connections) {
+        visitor_disconnect(v);
     }
     uint64_t now_ns = clock_monotonic_ns();
     histogram_add(&g->latency, now_ns - v->due_ns);
     g->finished++;
     STAILQ_INSERT_TAIL(&g->free, v, next_free);
     begin_visits(g, now_ns);
+}
+
+static void answered_cb(struct load_request *r, const struct http_reply *reply)
+{
+    struct visitor *v = container_of(r, struct visitor, request);
+    count_answer(v->generator, reply);
+    end_step(v);
+}
+
+static void connected_cb(void *visitor, bool is_resumed)
+{
+    struct visitor *v = visitor;
+    tally_add(&v->generator->answers, str_from(is_resumed ? "resume" : "connect"), 1);
+    end_step(v);
+}
+
+static void watch_cb(uv_timer_t *timer)
+{
+    struct generator *g = timer->data;
+    if (g->finished == g->finished_when_watched) {
+        fprintf(stderr, "http_load: no visit has ended for %d ms\n", TIMEOUT_MS);
+        exit(1);
+    }
+    g->finished_when_watched = g->finished;
 }
 
 static void tick_cb(uv_poll_t *tick, int status, int events)
@@ -189,6 +235,8 @@ static void run(struct generator *g, uv_loop_t *loop)
         CHECK(timerfd_settime(fd, 0, &every, NULL) == 0);
         CHECK(uv_poll_start(&tick, UV_READABLE, tick_cb) == 0);
     }
+    uv_update_time(loop);
+    CHECK(uv_timer_again(&g->watch) == 0);
     g->start_ns = clock_monotonic_ns();
     g->stop_ns = g->start_ns + g->duration_ms * 1000000;
     begin_visits(g, g->start_ns);
@@ -219,7 +267,9 @@ static void read_options(struct generator *g, int argc, char **argv)
         {"url", 0, OPTION_TEXT, &g->url, "", "URL", "the server"},
         {"requests", 0, OPTION_TEXT, &g->requests_path, "", "FILE", "the requests of one visit"},
         {"tokens", 0, OPTION_TEXT, &g->tokens_path, "/dev/null", "FILE", "lines of equal length"},
-        {"connections", 0, OPTION_U64, &g->connections, "128", "N", "concurrent visits", 1, 16384},
+        {"connections", 0, OPTION_U64, &g->visitors, "128", "N", "concurrent visits", 1, 16384},
+        {"streams", 0, OPTION_U64, &g->streams, "0", "N",
+         "use HTTP/2, with N visits on a connection"},
         {"rate", 0, OPTION_U64, &g->rate, "0", "N", "visits per second; 0: a closed loop"},
         {"duration", 0, OPTION_DURATION, &g->duration_ms, "3s", "TIME", "time to stop after"},
         {"visits", 0, OPTION_U64, &g->visits_max, "1000000000", "N", "visits to stop after"},
@@ -237,6 +287,34 @@ static void read_options(struct generator *g, int argc, char **argv)
     }
 }
 
+static void kept_connection_cb(void *generator, bool is_resumed)
+{
+    (void)is_resumed;
+    ((struct generator *)generator)->connecting--;
+}
+
+/* Opens kept connections one at a time, because a server may limit concurrent handshakes. */
+static void add_visitors(struct generator *g)
+{
+    struct load_connection *kept = NULL;
+    for (uint64_t i = 0; i < g->visitors; i++) {
+        if (g->keeps_connections && (g->streams == 0 || i % g->streams == 0)) {
+            g->connecting++;
+            kept = load_connection_open(&g->server, NULL, kept_connection_cb, g);
+        }
+        while (g->connecting > 0) {
+            uv_run(uv_default_loop(), UV_RUN_ONCE);
+        }
+        struct visitor *v = check_calloc(1, sizeof *v);
+        *v = (struct visitor){.request.answered = answered_cb,
+                              .generator = g,
+                              .connection = kept,
+                              .requests = check_calloc(1, g->requests.len + 1)};
+        memcpy(v->requests, g->requests.data, g->requests.len);
+        STAILQ_INSERT_TAIL(&g->free, v, next_free);
+    }
+}
+
 int main(int argc, char **argv)
 {
     static struct generator g;
@@ -247,20 +325,12 @@ int main(int argc, char **argv)
     parse_requests(&g);
     histogram_init(&g.latency);
     STAILQ_INIT(&g.free);
-    bool keeps_connections =
-        strstr(g.requests.data + g.steps[g.steps_count - 1].at, "Connection: close") == NULL;
-    for (uint64_t i = 0; i < g.connections; i++) {
-        struct visitor *v = check_calloc(1, sizeof *v);
-        *v = (struct visitor){.exchange.done = answer_cb,
-                              .generator = &g,
-                              .client = http_client_create(uv_default_loop(), g.url, 1, TIMEOUT_MS),
-                              .requests = check_calloc(1, g.requests.len)};
-        memcpy(v->requests, g.requests.data, g.requests.len);
-        STAILQ_INSERT_TAIL(&g.free, v, next_free);
-        if (v->client == NULL || (keeps_connections && http_client_warm(v->client) != 0)) {
-            return 1;
-        }
-    }
+    load_server_init(&g.server, g.url, g.streams > 0);
+    g.keeps_connections = strcmp(g.requests.data, "connect") != 0;
+    g.watch.data = &g;
+    CHECK(uv_timer_init(uv_default_loop(), &g.watch) == 0);
+    CHECK(uv_timer_start(&g.watch, watch_cb, TIMEOUT_MS, TIMEOUT_MS) == 0);
+    add_visitors(&g);
     /* The caller starts to count the server's CPU time here, without these handshakes. */
     puts("connected");
     fflush(stdout);

@@ -14,7 +14,7 @@ benches += executable('log_bench', 'log_bench.c', dependencies: [raft_dep, libso
 # What checking a user token costs.
 benches += executable('token_bench', 'token_bench.c', dependencies: [gateway_dep])
 # The load generator of whole_path.py.
-benches += executable('http_load', 'http_load.c', dependencies: [bench_dep])
+benches += executable('http_load', 'http_load.c', 'load_connection.c', dependencies: [bench_dep, libnghttp2, libssl])
 
 # Each command of docs/reference/benchmarks.md. One part: tests/bench/short_runs.py BUILD peers
 benchmarked = [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, benches]

@@ -33,7 +33,7 @@ def draw(results: path_tables.Results) -> str:
     for title, (part, names) in path_tables.COMPARED.items():
         contenders = results["parts"][part]
         scale = BAR_WIDTH / max(sum(path_tables.processes(contenders[name]).values()) for name in names)
-        shapes.append(text(NAMES_WIDTH, y + 18, f"{title} over HTTPS: CPU time (shorter is better)", ' font-weight="bold"'))
+        shapes.append(text(NAMES_WIDTH, y + 18, f"{title}: CPU time (shorter is better)", ' font-weight="bold"'))
         for name, shown in names.items():
             y += ROW_HEIGHT
             shapes += bar(y, shown, contenders[name], scale)

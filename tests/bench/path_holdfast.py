@@ -88,6 +88,7 @@ def https(cluster: measure.Cluster, tls: path_nginx.Certificate, workers: int = 
         command[command.index(option) + 1] = f"127.0.0.1:{value}"
     serves_https = has_option(cluster, "tls-cert-file")
     command += [f"--tls-cert-file={tls.chain}", f"--tls-key-file={tls.key}"] if serves_https else ["--trusted-proxies=127.0.0.1"]
+    command += ["--http2"] * has_option(cluster, "http2")
     command += [f"--workers={workers}"] * (workers > 1)
     with peers.running(*command) as gateway:
         wait_until(lambda: gateway.poll() is not None or is_ready(admin_port), "the gateway is ready")

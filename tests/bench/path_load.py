@@ -13,7 +13,11 @@ import peers
 
 Run = dict[str, Any]  # of one turn: count, rate, p50_ms, p99_ms, generator_us, and "us" for each kind of process
 BATCH = 1000
-ENCODINGS = "gzip, deflate, br"
+CHROMIUM = {  # what it adds to each request of a page
+    "sec-ch-ua-platform": '"Linux"', "sec-ch-ua": '"Chromium";v="140", "Not=A?Brand";v="24"', "sec-ch-ua-mobile": "?0",
+    "User-Agent": "Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36",
+    "Accept": "*/*", "Sec-Fetch-Site": "same-origin", "Sec-Fetch-Mode": "cors", "Sec-Fetch-Dest": "empty",
+    "Accept-Encoding": "gzip, deflate, br, zstd", "Accept-Language": "en-GB,en;q=0.9"}
 
 
 class Wrong(SystemExit):
@@ -38,8 +42,8 @@ class Request:
         lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         return f"{self.method} {self.path} HTTP/1.1\r\n{lines}\r\n{self.body}"
 
-    def closing(self) -> "Request":
-        return dataclasses.replace(self, headers={**self.headers, "Connection": "close"})
+
+Step = Request | str  # or "connect" or "resume": http_load.c
 
 
 def compact(value: object) -> str:
@@ -130,6 +134,8 @@ class Started:
         lines = []
         while not lines or lines[-1] not in ("}\n", ""):
             lines.append(self.output.readline())
+        if lines[-1] == "":
+            raise Wrong("the generator failed")
         found: dict[str, Any] = json.loads("".join(lines))
         if found["answers"] != {answer: self.expected.count(answer) * found["visits"] for answer in self.expected}:
             raise Wrong(f"{found['visits']} times {self.expected} was expected, but the answers were {found['answers']}")
@@ -142,11 +148,12 @@ class Generator:
         self.starts = 0
 
     @contextlib.contextmanager
-    def started(self, url: str, visit: Sequence[Request], expected: Sequence[str], tokens: Sequence[str] = (), nice: int = 0,
+    def started(self, url: str, visit: Sequence[Step], expected: Sequence[str], tokens: Sequence[str] = (), nice: int = 0,
                 **options: object) -> Iterator[Started]:
         """expected: the answer to each request, such as "201 OK" or "409 SOLD_OUT". options: those of http_load."""
         self.starts += 1
-        (self.folder / "requests").write_bytes("\0".join(request.text() for request in visit).encode())
+        texts = [step if isinstance(step, str) else step.text() for step in visit]
+        (self.folder / "requests").write_bytes("\0".join(texts).encode())
         (self.folder / "tokens").write_text("".join(token + "\n" for token in tokens))
         # No key is used twice, and each turn begins with other users.
         options |= {"url": url, "requests": self.folder / "requests", "tokens": self.folder / "tokens",
@@ -159,7 +166,7 @@ class Generator:
             finally:
                 process.kill()
 
-    def turn(self, server: Server, visit: Sequence[Request], expected: Sequence[str], each: int = 1, **options: Any) -> Run:
+    def turn(self, server: Server, visit: Sequence[Step], expected: Sequence[str], each: int = 1, **options: Any) -> Run:
         """each: how many a visit counts for. The time and the CPU time run until the server has drained."""
         with self.started(server.url, visit, expected, **options) as load:
             before = server.used_s()

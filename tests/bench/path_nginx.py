@@ -17,8 +17,9 @@ CONFIGURATION = """daemon off; worker_processes {workers}; worker_rlimit_nofile 
 server {{ listen 127.0.0.1:{port} reuseport backlog=4096 {tls}; {server} }} }}
 """
 # What the gateway negotiates with the same client: TLS 1.3, X25519, AES-128-GCM, and tickets instead of a session cache.
-TLS = """ssl; ssl_certificate {chain}; ssl_certificate_key {key}; ssl_protocols TLSv1.2 TLSv1.3; ssl_ecdh_curve X25519:P-256;
-ssl_prefer_server_ciphers on; ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384;
+TLS = """ssl http2; ssl_certificate {chain}; ssl_certificate_key {key}; ssl_protocols TLSv1.2 TLSv1.3;
+ssl_ecdh_curve X25519:P-256; ssl_prefer_server_ciphers on;
+ssl_conf_command Ciphersuites TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384;
 ssl_session_cache off; ssl_session_tickets on; ssl_conf_command NumTickets 1"""
 
 
@@ -87,6 +88,6 @@ def copy_of(url: str, tls: Certificate, visit: Sequence[Request], token: str) ->
     with peers.folder() as files:
         with contextlib.closing(tls.connect(url)) as connection:
             locations = [location(request.path, *send(connection, request, token), files / str(number))
-                         for number, request in enumerate(visit)]
+                         for number, request in enumerate({request.path: request for request in visit}.values())]
         with server(tls, "".join(locations), "open_file_cache max=100; server_tokens off;") as copy:
             yield copy

@@ -43,7 +43,7 @@ def main() -> None:
     parser.add_argument("results", nargs="?", type=pathlib.Path, default=PUBLISHED)
     a = parser.parse_args()
     results = json.loads(a.results.read_text(encoding="utf-8"))
-    if not {"visit", *path_tables.ROWS} <= set(results["parts"]) or "rival" not in results["parts"]["order"]:
+    if not set(path_tables.ROWS) <= set(results["parts"]) or "rival" not in results["parts"]["order"]:
         sys.exit(f"{a.results} is not from a run of all parts without --than")
     files = files_for(results)
     if a.check:

@@ -12,11 +12,14 @@ Results = dict[str, Any]
 Contenders = dict[str, list[Run]]
 OTHER = " (other build)"
 RIVAL = "nginx + Lua + Redis + PostgreSQL"
-BROWSER_CONNECTIONS = 4  # that Chromium opens for the sale page; a visit of the benchmark has one
 # What leads the page and the chart: {title: (part, {contender: its name there})}
-COMPARED = {"An order": ("order", {"holdfast": "holdfast", "without PostgreSQL": "holdfast without PostgreSQL", "rival": RIVAL}),
-            "A refusal": ("refusal", {"holdfast": "holdfast", "rival": RIVAL}),
-            "A visit": ("visit", {"holdfast": "holdfast", "nginx": "nginx, sending the same bytes"})}
+COMPARED = {"A buyer": ("buyer", {"holdfast": "holdfast", "HTTP/1.1": "holdfast over HTTP/1.1",
+                                  "nginx": "nginx, sending the same bytes"}),
+            "An order over HTTP/2": ("multiplexed", {"holdfast": "holdfast", "without PostgreSQL": "holdfast without PostgreSQL",
+                                                     "rival": RIVAL}),
+            "An order over HTTP/1.1": ("order", {"holdfast": "holdfast", "without PostgreSQL": "holdfast without PostgreSQL",
+                                                 "rival": RIVAL}),
+            "A refusal over HTTP/1.1": ("refusal", {"holdfast": "holdfast", "rival": RIVAL})}
 
 
 def as_json(results: Results) -> str:
@@ -110,6 +113,16 @@ def order_rows(c: Contenders) -> Iterator[tuple[str, str]]:
     yield "PostgreSQL's CPU time for an order", ratios(c["holdfast"], c["N"], "N", used_by("PostgreSQL"), cpu)
 
 
+def multiplexed_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield "An order over HTTP/2, without PostgreSQL", ratios(c["without PostgreSQL"], c["T"], "T")
+    yield "A refusal over HTTP/2", f"{ratios(c['refusal'], c['T'], 'T')}; {rate(c['refusal'])} per second"
+
+
+def buyer_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    yield ("The gateway's CPU time for a buyer over HTTP/2, relative to HTTP/1.1",
+           ratios(c["holdfast"], c["HTTP/1.1"], of=used_by("gateway")))
+
+
 def refusal_rows(c: Contenders) -> Iterator[tuple[str, str]]:
     yield "A refusal over HTTPS", ratios(c["holdfast"], c["T"], "T")
 
@@ -140,6 +153,7 @@ def handshakes_rows(c: Contenders) -> Iterator[tuple[str, str]]:
 def idle_rows(c: Contenders) -> Iterator[tuple[str, str]]:
     yield ("Memory of an idle HTTPS connection, without the kernel's",
            f"{median(c['holdfast'], 'kb'):.1f} kB; in nginx {median(c['nginx'], 'kb'):.1f} kB")
+    yield "The same with HTTP/2", f"{median(c['HTTP/2'], 'kb'):.1f} kB"
 
 
 def workers_rows(c: Contenders) -> Iterator[tuple[str, str]]:
@@ -151,8 +165,9 @@ def workers_rows(c: Contenders) -> Iterator[tuple[str, str]]:
                ratios(c[f"{what}, 1"], c[f"{what}, 2"], "×", used_by("gateway"), busiest_worker))
 
 
-ROWS = {"order": order_rows, "refusal": refusal_rows, "plain": plain_rows, "pipelined": pipelined_rows, "batch": batch_rows,
-        "handshakes": handshakes_rows, "idle": idle_rows, "workers": workers_rows}
+ROWS = {"order": order_rows, "refusal": refusal_rows, "multiplexed": multiplexed_rows, "buyer": buyer_rows, "plain": plain_rows,
+        "pipelined": pipelined_rows, "batch": batch_rows, "handshakes": handshakes_rows, "idle": idle_rows,
+        "workers": workers_rows}
 
 
 def details(results: Results) -> str:
@@ -167,26 +182,34 @@ def conditions(results: Results) -> str:
     return (f"The figures are medians of the rounds, with their range in parentheses. This run had {c['rounds']} rounds on "
             f"{c['cores']} cores. "
             f"A turn lasts {c['seconds']} s, or {2 * c['seconds']} s for orders with PostgreSQL. Orders and refusals come over "
-            f"{c['connections']} connections. Steady orders come at {c['steady_orders']:,} per second in an open loop, and new "
+            f"{c['connections']} connections, or as many streams of HTTP/2 with 16 on each connection. "
+            f"Steady orders come at {c['steady_orders']:,} per second in an open loop, and new "
             f"connections are offered at {c['new_connections']:,} per second. The load average before the run was "
             f"{c['load_before']}.")
 
 
 def headline(results: Results) -> str:
-    ours, theirs = (results["parts"]["order"][name] for name in ("holdfast", "rival"))
-    our_cpu, their_cpu = (in_parts(runs).partition(" = ")[0] for runs in (ours, theirs))
-    return table(("", "holdfast", RIVAL), [["Orders per second", rate(ours), rate(theirs)],
-                                           ["p99 at that rate", p99(ours), p99(theirs)],
-                                           ["CPU time per order", our_cpu, their_cpu]])
+    def row(title: str, part: str, other: str, shown: Callable[[Sequence[Run]], str], of: Callable[[Run], float]) -> list[str]:
+        ours, theirs = results["parts"][part]["holdfast"], results["parts"][part][other]
+        return [title, shown(ours), shown(theirs), ratios(ours, theirs, of=of)]
+
+    def total(runs: Sequence[Run]) -> str:
+        return in_parts(runs).partition(" = ")[0]
+
+    return table(("", "holdfast", RIVAL, "Ratio (range of the rounds)"), [
+        row("Orders per second", "multiplexed", "rival", rate, itemgetter("rate")),
+        row("p99 at that rate", "multiplexed", "rival", p99, itemgetter("p99_ms")),
+        row("CPU time per order", "multiplexed", "rival", total, cpu),
+        row("CPU time per buyer, against nginx alone sending the same bytes", "buyer", "nginx", total, cpu)])
 
 
 def sizing(results: Results) -> str:
     """sizing.md explains the formulas."""
-    order, visit = (processes(results["parts"][part]["holdfast"]) for part in ("order", "visit"))
+    order, buyer = (processes(results["parts"][part]["holdfast"]) for part in ("order", "buyer"))
     rows = []
     for shown, people in (("10,000", 10**4), ("1 million", 10**6), ("14 million", 14 * 10**6)):
         requests, visits = people * 3 // 8, people // 20
-        cores = math.ceil(2 * (requests * order["gateway"] + visits * BROWSER_CONNECTIONS * visit["gateway"]) / 1e6)
+        cores = math.ceil(2 * (requests * order["gateway"] + visits * buyer["gateway"]) / 1e6)
         decided = min(people / 4, 1e6 / order["leader"])
         leader_s = round(decided * order["leader"] / 1e6, 3)
         rows.append([shown, f"{requests:,}", f"{visits:,}", f"{cores:,}", f"{leader_s:.2g} s" + " (saturated)" * (leader_s >= 1),

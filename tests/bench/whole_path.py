@@ -5,8 +5,9 @@ instead (path_rival.py) and beside nginx's constant answer, whose CPU time is N 
 Usage: tests/bench/whole_path.py [--build DIR] [--than OTHER-BUILD] [--seconds N] [--rounds N] [--short] [--out FILE] [PART …]
 
 order        an order over HTTPS, with and without PostgreSQL
+multiplexed  the same over HTTP/2, with 16 streams on a connection, and a refusal
 refusal      a buyer's first try at a sale that is sold out
-visit        a full handshake, the page with its files, /me and one try
+buyer        the handshakes and requests of Chromium, from the first look at the page to a refusal
 handshakes   p99 of steady orders, alone and beside new TLS connections
 idle         memory of an idle HTTPS connection
 workers      two workers against one
@@ -14,7 +15,7 @@ plain        an order and a refusal over plain HTTP
 pipelined    orders with 16 requests pipelined, which shows the gateway's own code
 batch        orders in batches of 1,000
 
-Without names: all, in under ten minutes. Contenders take turns, and every turn is verified. --than: another build takes turns
+Without names: all, in about ten minutes. Contenders take turns, and every turn is verified. --than: another build takes turns
 in place of the rival. --short: a moment of each, which shows that it works, not how fast. --out: the file for path_report.py.
 The build needs the target tests/bench/http_load. Nothing else should run on the machine meanwhile.
 """
@@ -29,8 +30,7 @@ import resource
 import signal
 import sys
 import time
-import urllib.parse
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TypeVar
 
 import measure
@@ -41,18 +41,19 @@ import path_rival
 import path_tables
 import peers
 from path_holdfast import Holdfast
-from path_load import Request, Run, Server, Wrong
+from path_load import Request, Run, Server, Step, Wrong
 
-sys.path.insert(0, str(measure.TOP / "tools/local"))
+sys.path[:0] = [str(measure.TOP / "tools/local"), str(measure.TOP / "tests/support")]
 import certificates  # noqa: E402
+import whole_buyer  # noqa: E402
 
 T = TypeVar("T")
 Turns = dict[str, Callable[[], Run]]  # by contender
 CREATED, SOLD_OUT, OK = "201 OK", "409 SOLD_OUT", "200 OK"
 HEALTH = Request("/readyz", {})
-PIPELINE = 16
+PIPELINE = STREAMS = 16
 # Unpaid orders stay in memory. A cluster has room for so many in each second of a turn; more would be refused, and reported.
-ORDERS_MAX = {"order": 100_000, "workers": 200_000, "plain": 120_000, "pipelined": 400_000, "batch": 100_000}
+ORDERS_MAX = {"order": 100_000, "multiplexed": 150_000, "workers": 200_000, "plain": 120_000, "pipelined": 400_000, "batch": 100_000}
 
 
 class Stage:
@@ -78,7 +79,7 @@ class Stage:
 
     @functools.cache
     def cluster(self, build: str, postgres: bool) -> measure.Cluster:
-        per_second = 2 * ORDERS_MAX["order"] if postgres else sum(ORDERS_MAX.get(part, 0) for part in self.a.parts)
+        per_second = 3 * ORDERS_MAX["order"] if postgres else sum(ORDERS_MAX.get(part, 0) for part in self.a.parts)
         room = self.a.rounds * self.a.seconds * per_second + 200_000
         cluster = self.keep(measure.cluster(self.builds[build], *["--no-postgres"] * (not postgres), orders_max=room,
                                             settle=False))
@@ -88,6 +89,9 @@ class Stage:
     @functools.cache
     def https(self, build: str, postgres: bool, workers: int = 1) -> Holdfast:
         return self.keep(path_holdfast.https(self.cluster(build, postgres), self.tls, workers))
+
+    def with_http2(self) -> list[str]:
+        return [build for build in self.builds if path_holdfast.has_option(self.cluster(build, False), "http2")]
 
     def plain(self, build: str) -> Holdfast:
         return path_holdfast.plain(self.cluster(build, False))
@@ -107,7 +111,7 @@ class Stage:
         self.buyers += count
         return [cluster.user_token(f"buyer-{number:09}") for number in range(self.buyers - count, self.buyers)]
 
-    def turn(self, server: Server, visit: list[Request], expected: list[str], **options: object) -> Run:
+    def turn(self, server: Server, visit: Sequence[Step], expected: list[str], **options: object) -> Run:
         defaults = {"duration": f"{self.a.seconds}s", "connections": self.a.connections}
         return self.generator.turn(server, visit, expected, **(defaults | options))
 
@@ -117,10 +121,10 @@ class Stage:
         server.verify(sale, run["count"])
         return run
 
-    def refusals(self, server: Server) -> Run:
+    def refusals(self, server: Server, **options: object) -> Run:
         sale, tokens = server.sale(units=0), self.tokens(server, self.a.connections)
         server.drain()
-        run = self.turn(server, [path_load.first_try(sale, tokens[0])], [SOLD_OUT], tokens=tokens)
+        run = self.turn(server, [path_load.first_try(sale, tokens[0])], [SOLD_OUT], tokens=tokens, **options)
         server.verify(sale, 0)
         return run
 
@@ -133,33 +137,51 @@ def order(s: Stage) -> Turns:
             **{"without PostgreSQL" + build: functools.partial(s.orders, s.https(build, False)) for build in s.builds}}
 
 
+def multiplexed(s: Stage) -> Turns:
+    stored = {**{"holdfast" + build: s.https(build, True) for build in s.with_http2()}, **s.rivals()}
+    return {**{name: functools.partial(s.orders, server, duration=f"{2 * s.a.seconds}s", streams=STREAMS)
+               for name, server in stored.items()}, **s.baseline("T"),
+            **{name + build: functools.partial(turn, s.https(build, False), streams=STREAMS)
+               for name, turn in (("without PostgreSQL", s.orders), ("refusal", s.refusals)) for build in s.with_http2()}}
+
+
 def refusal(s: Stage) -> Turns:
     """A refusal never reaches PostgreSQL, so these clusters have none."""
     servers = {**{"holdfast" + build: s.https(build, False) for build in s.builds}, **s.rivals()}
     return {**s.baseline("T"), **{name: functools.partial(s.refusals, server) for name, server in servers.items()}}
 
 
-def requests_of_visit(s: Stage, server: Holdfast) -> list[Request]:
-    """What a browser with an empty cache loads, on one connection, when the sale is sold out."""
-    sale, token, page = server.sale(units=0), s.tokens(server, 1)[0], {"Accept-Encoding": path_load.ENCODINGS}
-    html = path_holdfast.fetch(f"{server.cluster.state['addresses']['url']}/s/{sale}")
-    files = [urllib.parse.urljoin(f"/s/{sale}", link) for link in re.findall(r'(?:href|src)="(\.\./pages/[^"]+)"', html)]
-    assert any(file.endswith(".js") for file in files), html
-    return [*(Request(path, page) for path in (f"/s/{sale}", *files)),
-            Request(f"/v1/sales/{sale}/me", {**page, **path_load.as_buyer(token)}), path_load.first_try(sale, token).closing()]
+def steps_of_buyer(s: Stage, server: Holdfast, http2: bool) -> list[Step]:
+    """The sale is sold out, as it is for most of a crowd."""
+    sale, token = server.sale(units=0), s.tokens(server, 1)[0]
+    files = whole_buyer.files_of(path_holdfast.fetch(f"{server.cluster.state['addresses']['url']}/s/{sale}"), sale)
+
+    def step_of(name: str) -> Step:
+        if name in (whole_buyer.CONNECT, whole_buyer.RESUME):
+            return name
+        request = (path_load.first_try(sale, token) if name == whole_buyer.ORDER else
+                   Request(name, path_load.as_buyer(token) if name.endswith("/me") else {}))
+        return Request(name, {**path_load.CHROMIUM, **request.headers}, request.body)
+
+    return [step_of(name) for name in whole_buyer.steps(sale, files, http2)]
 
 
-def visit(s: Stage) -> Turns:
-    def turn(server: Server, requests: list[Request]) -> Run:
-        tokens = s.tokens(server, 2000 * s.a.seconds)  # the gateway has seen none of them
-        return s.turn(server, requests, [OK] * (len(requests) - 1) + [SOLD_OUT], tokens=tokens, visits=len(tokens),
-                      connections=16)
+def buyer(s: Stage) -> Turns:
+    def turn(server: Server, steps: list[Step], http2: bool) -> Run:
+        tokens = s.tokens(server, 1500 * s.a.seconds)  # the gateway has seen none of them
+        expected = [step if isinstance(step, str) else SOLD_OUT if step.body else OK for step in steps]
+        return s.turn(server, steps, expected, tokens=tokens, visits=len(tokens), connections=16, streams=int(http2))
 
-    servers = {build: s.https(build, False) for build in s.builds}
-    requests = {build: requests_of_visit(s, server) for build, server in servers.items()}
-    nginx = s.keep(path_nginx.copy_of(servers[""].url, s.tls, requests[""], s.tokens(servers[""], 1)[0]))
-    return {**{"holdfast" + build: functools.partial(turn, server, requests[build]) for build, server in servers.items()},
-            "nginx": functools.partial(turn, nginx, requests[""])}
+    def of_holdfast(build: str, http2: bool) -> Callable[[], Run]:
+        server = s.https(build, False)
+        return functools.partial(turn, server, steps_of_buyer(s, server, http2), http2)
+
+    ours = s.https("", False)
+    steps = steps_of_buyer(s, ours, True)
+    requests = [step for step in steps if isinstance(step, Request)]
+    nginx = s.keep(path_nginx.copy_of(ours.url, s.tls, requests, s.tokens(ours, 1)[0]))
+    return {**{"holdfast" + build: of_holdfast(build, build in s.with_http2()) for build in s.builds},
+            "HTTP/1.1": of_holdfast("", False), "nginx": functools.partial(turn, nginx, steps, True)}
 
 
 def handshakes(s: Stage) -> Turns:
@@ -168,8 +190,9 @@ def handshakes(s: Stage) -> Turns:
         return s.orders(server, rate=s.a.steady_orders)
 
     def beside(server: Server) -> Run:
-        with s.generator.started(server.url, [HEALTH.closing()], [OK], nice=19, rate=s.a.new_connections,
-                                 connections=s.a.connections, duration=f"{s.a.seconds * 1000 + 500}ms") as crowd:
+        with s.generator.started(server.url, [whole_buyer.CONNECT, HEALTH], [whole_buyer.CONNECT, OK], nice=19,
+                                 rate=s.a.new_connections, connections=s.a.connections,
+                                 duration=f"{s.a.seconds * 1000 + 500}ms") as crowd:
             sale = server.sale()
             with s.generator.started(server.url, [path_load.order(sale, server.api_key)], [CREATED], rate=s.a.steady_orders,
                                      connections=s.a.connections, duration=f"{s.a.seconds}s") as orders:
@@ -194,19 +217,20 @@ def memory_kb(pid: int) -> float:
 
 def idle(s: Stage) -> Turns:
     """Connections that have had one answer, at a new server: one that was used before would reuse its heap."""
-    def turn(start: Callable[[], contextlib.AbstractContextManager[Server]], answer: str) -> Run:
+    def turn(start: Callable[[], contextlib.AbstractContextManager[Server]], answer: str, streams: int = 0) -> Run:
         with start() as server:
             pids, count = [pid for name, pid in server.pids.items() if name in ("gateway", "nginx")], s.a.idle_connections
             s.turn(server, [HEALTH], [answer], connections=1, visits=10)
             before = sum(map(memory_kb, pids))
             with s.generator.started(server.url, [HEALTH], [answer], connections=count, visits=count, rate=5000,
-                                     duration="1h") as clients:
+                                     duration="1h", streams=streams) as clients:
                 clients.go()
                 clients.result()
                 return {"count": count, "kb": (sum(map(memory_kb, pids)) - before) / count}
 
     gateways = {build: functools.partial(path_holdfast.https, s.cluster(build, False), s.tls) for build in s.builds}
     return {**{"holdfast" + build: functools.partial(turn, start, OK) for build, start in gateways.items()},
+            "HTTP/2": functools.partial(turn, gateways[""], OK, streams=1),
             "nginx": lambda: turn(lambda: path_nginx.constant(s.tls), CREATED)}
 
 
@@ -247,7 +271,8 @@ def batch(s: Stage) -> Turns:
     return {**s.baseline("N"), **{"holdfast" + build: functools.partial(turn, s.plain(build)) for build in s.builds}}
 
 
-PARTS = {part.__name__: part for part in (order, refusal, visit, handshakes, idle, workers, plain, pipelined, batch)}
+PARTS = {part.__name__: part for part in (order, multiplexed, refusal, buyer, handshakes, idle, workers, plain, pipelined,
+                                          batch)}
 
 
 def take_turns(s: Stage, part: str) -> dict[str, list[Run]]:
