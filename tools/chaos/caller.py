@@ -10,6 +10,8 @@ import json
 import re
 import typing
 
+from http2_connection import Http2Connection
+
 OK, REFUSED, NOTHING, DOUBT = "ok", "refused", "nothing", "doubt"
 INDEX = "holdfast-log-index"
 
@@ -194,6 +196,7 @@ class Caller:
         if connection is None or connection.sock is None:
             tls = self.cluster.stage.tls
             connection = self.connections[port] = \
+                Http2Connection(port, self.cluster.stage, self.timeout_s) if tls and "--http2" in self.cluster.stage.options else \
                 http.client.HTTPSConnection("127.0.0.1", port, timeout=self.timeout_s, context=tls) if tls else \
                 http.client.HTTPConnection("127.0.0.1", port, timeout=self.timeout_s)
             connection.connect()
@@ -219,6 +222,8 @@ class Caller:
             self.close()
             return Attempt(NOTHING, f"no connection: {type(e).__name__}")
         try:
+            if isinstance(connection, Http2Connection):
+                return self.judge(call, *connection.ask(r.method, r.path, r.body, self._headers(r)))
             connection.request(r.method, r.path, r.body, self._headers(r))
             answer = connection.getresponse()
             data = answer.read()
