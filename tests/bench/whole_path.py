@@ -45,7 +45,7 @@ from path_load import Request, Run, Server, Step, Wrong
 
 sys.path[:0] = [str(measure.TOP / "tools/local"), str(measure.TOP / "tests/support")]
 import certificates  # noqa: E402
-import whole_buyer  # noqa: E402
+from clients import whole_buyer  # noqa: E402
 
 T = TypeVar("T")
 Turns = dict[str, Callable[[], Run]]  # by contender
@@ -53,7 +53,8 @@ CREATED, SOLD_OUT, OK = "201 OK", "409 SOLD_OUT", "200 OK"
 HEALTH = Request("/readyz", {})
 PIPELINE = STREAMS = 16
 # Unpaid orders stay in memory. A cluster has room for so many in each second of a turn; more would be refused, and reported.
-ORDERS_MAX = {"order": 100_000, "multiplexed": 150_000, "workers": 200_000, "plain": 120_000, "pipelined": 400_000, "batch": 100_000}
+ORDERS_MAX = {"order": 100_000, "multiplexed": 150_000, "workers": 200_000, "plain": 120_000, "pipelined": 400_000,
+              "batch": 100_000}
 
 
 class Stage:

@@ -29,6 +29,11 @@ def run_matrix(options, out, count, *selection):
     return good
 
 
+def run_http2(options, out):
+    return subprocess.run([sys.executable, str(TOOL), "run", str(pathlib.Path(__file__).with_name("http2.scenario")), "--seed",
+                           options.seed, "--out", str(out), "--build", options.build], stdin=subprocess.DEVNULL).returncode == 0
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__.split("\n", 1)[0])
     parser.add_argument("build")
@@ -38,7 +43,7 @@ def main():
     parser.add_argument("--out")
     options = parser.parse_args()
     out = pathlib.Path(options.out or tempfile.mkdtemp(prefix="holdfast-sample-"))
-    good = [run_matrix(options, out / "https", 1, "--only", "orders-hot+https-workers"),
+    good = [run_matrix(options, out / "https", 1, "--only", "orders-hot+https-workers"), run_http2(options, out / "http2"),
             run_matrix(options, out / "matrix", int(options.count), "--sample", options.count)]
     if all(good) and options.out is None:
         shutil.rmtree(out)

@@ -28,11 +28,6 @@ test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', timeout:
   args: [files('chaos_sample.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
 
-test('chaos-http2', find_program('/usr/bin/python3'), suite: 'faults', timeout: 300,
-  args: [files('../../../tools/chaos/holdfast-chaos'), 'run', files('http2.scenario'), '--build', meson.project_build_root(),
-    '--out', meson.current_build_dir() / 'http2'],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
-
 # The restore drill, with and without the archived log and PostgreSQL. More seeds: restore_drill.py build --seed 6 --count 40
 test('restore-drill', find_program('/usr/bin/python3'), suite: 'faults', priority: 1, timeout: 600,
   args: [files('restore_drill.py'), meson.project_build_root()],

@@ -13,14 +13,14 @@ import time
 
 import harness
 import hosts
-import whole_buyer
 from buyers import Buyer, browser, put_sale, trust
+from clients import whole_buyer
 from clients.metrics import parse_metrics
 from clients.times import at
+from clients.whole_buyer import CONNECT, RESUME
 from cluster import Cluster
 from gateway_harness import Wire
 from processes import wait
-from whole_buyer import CONNECT, RESUME
 
 BUILD = harness.build()
 WAIT_S = 150  # so that the gateway closes the idle connection before the last minute
