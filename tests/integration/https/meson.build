@@ -1,6 +1,6 @@
 # Real TLS clients, each in a network namespace from which nothing else can be reached. Python is Debian's, which has selenium.
 foreach name, programs : {
-  'real_clients': ['curl', 'node', 'openssl', 'chromium', 'chromedriver', 'certutil', 'nghttp', 'h2load'],
+  'real_clients': ['curl', 'node', 'openssl', 'chromium', 'chromedriver', 'certutil', 'nghttp', 'h2load', 'firefox-esr'],
   'buyer_connections': ['chromium', 'chromedriver', 'certutil'],
   'scan': ['testssl'],
   'renewal': ['certbot', 'pebble', 'curl', 'systemd-sysusers'],

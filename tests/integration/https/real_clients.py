@@ -6,13 +6,15 @@ import contextlib
 import json
 import os
 import subprocess
+import time
 import urllib.request
 
 import harness
 import hosts
 from buyers import Buyer, browser, check_log, orders_of, put_sale, trust
+from clients.firefox import firefox
 from cluster import Cluster
-from processes import PATIENCE_S
+from processes import PATIENCE_S, wait
 
 BUILD = harness.build()
 NODE = """
@@ -129,6 +131,18 @@ def test_chromium():
             buyer.press()
             buyer.wait("pending")
             check_log(driver)
+        assert len(orders_of(cluster, "launch", "ann")) == 1
+
+
+def test_firefox():
+    element = "document.querySelector('holdfast-sale')"
+    with shop("--http2") as cluster, firefox(cluster.stage.authority.file) as driver:
+        driver.call("Navigate", url=f"https://127.0.0.1/s/launch#token={cluster.stage.user_token('ann')}")
+        wait("the page is open", lambda: driver.run(f"return {element}.state") == "open")
+        time.sleep(0.6)  # a press right after a change of meaning is ignored
+        driver.run(f"{element}.shadowRoot.querySelector('.act .main').click()")
+        wait("the page shows the order", lambda: driver.run(f"return {element}.state") == "pending")
+        assert set(driver.run("return performance.getEntriesByType('resource').map(r => r.nextHopProtocol)")) == {"h2"}
         assert len(orders_of(cluster, "launch", "ann")) == 1
 
 
