@@ -121,17 +121,18 @@ class Check(unittest.TestCase):
                           found["ok" if own else "wrong"])
 
     def test_one_port_at_two_addresses(self):
+        """No other test connects from the second address, so a port that is free at the first one is free there too."""
         os.mkdir(os.path.join(self.folder, "data"), 0o700)
         gateway = os.path.join(self.folder, "gateway.ini")
         lock = self.write("data/lock", "")
         for name, words, file in (("holdfastd", (), lock), ("holdfast-gateway", ("--config", gateway), "")):
             _, port = self.listen_as(name)
-            own, _ = self.listen_as(name, *words, file=file, host="127.0.0.2", port=port)
-            self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.0.0.2:{port}\nlisten-admin = 127.0.0.1:{self.free[0]}\n"
+            own, _ = self.listen_as(name, *words, file=file, host="127.200.0.2", port=port)
+            self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.200.0.2:{port}\nlisten-admin = 127.0.0.1:{self.free[0]}\n"
                                       f"nodes = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n")
-            found = self.check(gateway if words else self.node(f"listen-raft = 127.0.0.2:{port}"))
-            self.assertIn(f"{name} is running and listens on 127.0.0.2:{port}", found["ports"]["ok"])
-        found = self.check(self.node(f"listen-raft = 127.0.0.2:{port}"), status=1)
+            found = self.check(gateway if words else self.node(f"listen-raft = 127.200.0.2:{port}"))
+            self.assertIn(f"{name} is running and listens on 127.200.0.2:{port}", found["ports"]["ok"])
+        found = self.check(self.node(f"listen-raft = 127.200.0.2:{port}"), status=1)
         self.assertIn(f"(process {own})", found["ports"]["wrong"])
         self.assertIn("is in use by", self.check(self.node(f"listen-raft = 0.0.0.0:{port}"), status=1)["ports"]["wrong"])
 
