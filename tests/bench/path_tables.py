@@ -98,8 +98,8 @@ def relative(results: Results) -> str:
     for title, (part, names) in COMPARED.items():
         other = list(names)[-1]
         pair = results["parts"][part]["holdfast"], results["parts"][part][other]
-        rows.append([title, names[other], ratios(*pair, of=itemgetter("rate")), ratios(*pair)])
-    return table(("", "holdfast relative to", "Rate", "CPU time"), rows)
+        rows.append([title, names[other], *(ratios(*pair, of=of) for of in (itemgetter("rate"), itemgetter("p99_ms"), cpu))])
+    return table(("", "holdfast relative to", "Rate", "p99", "CPU time"), rows)
 
 
 def used_by(name: str) -> Callable[[Run], float]:
