@@ -128,7 +128,8 @@ class Check(unittest.TestCase):
         for name, words, file in (("holdfastd", (), lock), ("holdfast-gateway", ("--config", gateway), "")):
             _, port = self.listen_as(name)
             own, _ = self.listen_as(name, *words, file=file, host="127.200.0.2", port=port)
-            self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.200.0.2:{port}\nlisten-admin = 127.0.0.1:{self.free[0]}\n"
+            self.write("gateway.ini", f"[holdfast-gateway]\nlisten = 127.200.0.2:{port}\n"
+                                      f"listen-admin = 127.0.0.1:{self.free[0]}\n"
                                       f"nodes = 127.0.0.1:{self.free[1]}\ncluster-key-file = {self.key}\n")
             found = self.check(gateway if words else self.node(f"listen-raft = 127.200.0.2:{port}"))
             self.assertIn(f"{name} is running and listens on 127.200.0.2:{port}", found["ports"]["ok"])
