@@ -454,8 +454,9 @@ struct http2 *http2_create(struct connection *c)
 void http2_destroy(struct http2 *h)
 {
     for (int stage = 0; stage < STAGES; stage++) {
-        while (h->streams[stage].first != NULL) {
-            stream_destroy(h->streams[stage].first);
+        for (struct http2_stream *s = h->streams[stage].first, *next; s != NULL; s = next) {
+            next = s->next;
+            stream_destroy(s);
         }
     }
     http2_request_line_clear(&h->line);

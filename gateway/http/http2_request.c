@@ -11,7 +11,7 @@
 
 /* A request that expects a response of this size runs only while the others' responses are small.
  * Orders never wait. */
-#define LARGE_ANSWER_SIZE (8 * HTTP_ANSWER_SIZE)
+#define LARGE_ANSWER_SIZE ((size_t)8 * HTTP_ANSWER_SIZE)
 /* One byte can repeat a large field of the header table, so discarded fields cost by their size. */
 #define DISCARDED_CREDIT_SIZE 256
 
