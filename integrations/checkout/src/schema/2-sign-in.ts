@@ -1,0 +1,2 @@
+/** Sign-in and mails. */
+export default ``

@@ -1,0 +1,2 @@
+/** Payments and jobs. */
+export default ``

@@ -1,0 +1,2 @@
+/** Refunds and holds. */
+export default ``

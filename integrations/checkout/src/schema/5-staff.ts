@@ -1,0 +1,2 @@
+/** The staff page. */
+export default ``

@@ -1,0 +1,8 @@
+/** `erase` in buyers.ts must know every place that holds personal data. A released migration never changes. */
+import first from "./1-first.js"
+import signIn from "./2-sign-in.js"
+import payments from "./3-payments.js"
+import holds from "./4-holds.js"
+import staff from "./5-staff.js"
+
+export const MIGRATIONS = [first, signIn, payments, holds, staff]
