@@ -8,14 +8,30 @@ import { MIGRATIONS } from "./schema/index.js"
 
 export type Queryable = Pick<pg.Pool, "query">
 
+/**
+ * If this host vanishes, the keepalives make the server free its locks after a minute instead of hours. Tables grow a
+ * thousandfold in the first minute of a drop, so a plan must not outlive its query.
+ */
+const SETTINGS = `SET tcp_keepalives_idle = 30; SET tcp_keepalives_interval = 10; SET tcp_keepalives_count = 3;
+                  SET plan_cache_mode = force_custom_plan`
+
+const statementNames = new Map<string, string>()
+
+/** A frequent statement, which each connection parses only once. `text` must be a constant. */
+export function prepared(text: string, values: unknown[]): pg.QueryConfig {
+    const name = statementNames.get(text) ?? `checkout_${statementNames.size}`
+    statementNames.set(text, name)
+    return { name, text, values }
+}
+
 export function connect(url: string, connectionsMax: number, log: Logger): pg.Pool {
     // Like psql, and unlike the library, do not depend on the variable USER.
     pg.defaults.user ??= userInfo().username
     const pool = new pg.Pool({
         connectionString: url, max: connectionsMax, connectionTimeoutMillis: 15_000, query_timeout: 60_000, keepAlive: true,
         application_name: "holdfast-checkout",
-        // If this host vanishes, the server ends its connections, and so frees its jobs, after a minute instead of hours.
-        options: "-c tcp_keepalives_idle=30 -c tcp_keepalives_interval=10 -c tcp_keepalives_count=3",
+        // PgBouncer refuses these settings as startup parameters.
+        onConnect: client => client.query(SETTINGS),
     })
     // Without a listener, a broken connection ends the process. Its user gets the error from the next query.
     pool.on("connect", client => client.on("error", error => log.warn(`PostgreSQL: ${messageOf(error)}`)))

@@ -2,12 +2,13 @@
  * The work that must survive a crash: one row in checkout.jobs for each payment, mail and draw.
  *
  * A job can run any number of times, so its handler must look at the present state instead of at what caused the job.
- * While it runs, its connection holds an advisory lock. A killed process therefore frees its jobs immediately.
+ * While it runs, the instance holds an advisory lock for it. Jobs start by priority, and then oldest first.
  */
 import type pg from "pg"
 import type { Logger } from "pino"
-import type { Queryable } from "./database.js"
+import { prepared, type Queryable } from "./database.js"
 import { messageOf } from "./errors.js"
+import type { LockHolder, Locks } from "./locks.js"
 
 export type QueueName = "payment" | "mail" | "draw"
 
@@ -16,12 +17,20 @@ export interface Job {
     data: unknown
     /** Since when every run has failed. */
     failingSince: Date | null
-    /** The connection that holds the job's lock. A handler uses no other, so that it cannot wait for the pool. */
-    db: pg.PoolClient
+    /** Since when the job has been waiting to run. */
+    dueAt: Date
+    priority: number
+    /** It rejects queries once the job's lock is lost. */
+    db: Queryable
 }
 
 interface Row {
+    key: string
+    /** False if another instance is running the job. */
+    held: boolean
     data: unknown
+    due_at: Date
+    priority: number
     requests: number
     failures: number
     failing_since: Date | null
@@ -33,6 +42,13 @@ export type Handler = (job: Job) => Promise<Date | undefined>
 /** Thrown by a handler that waits for something that normally happens soon. The job is retried without a warning. */
 export class NotYet extends Error {}
 
+/** Thrown by a handler that was throttled. The job keeps its place, and its queue starts no job for `pauseMs`. */
+export class PutBack extends Error {
+    constructor(readonly pauseMs: number) {
+        super("The job was put back.")
+    }
+}
+
 const POLL_MS = 1000
 const RETRY_FIRST_MS = 500
 const RETRY_MAX_MS = 300_000
@@ -40,107 +56,125 @@ const RETRY_MAX_MS = 300_000
 const NOT_YET_MAX_MS = 10_000
 /** A job that has failed for this long is reported by /health. */
 const FAILING_AFTER = "5 minutes"
-const LOCK = "hashtextextended('checkout job ' || $1 || ' ' || $2, 0)"
+
+const lockOf = (key: string) => `hashtextextended('checkout job ' || $1 || ' ' || ${key}, 0)`
+/** FOR UPDATE yields the newest version of a row, and skips one whose FINISH has freed the lock but not yet committed. */
+const CLAIM = `
+    WITH due AS MATERIALIZED (
+        SELECT key, data, due_at, priority, requests, failures, failing_since FROM checkout.jobs
+        WHERE queue = $1 AND due_at <= now() AND key <> ALL($2) ORDER BY priority, due_at LIMIT $3 FOR UPDATE SKIP LOCKED)
+    SELECT *, pg_try_advisory_lock(${lockOf("key")}) AS held FROM due`
+/** A request that came during the run may concern something that the handler had already read. */
+const FINISH = `
+    WITH finished AS (
+        UPDATE checkout.jobs SET
+            due_at = CASE WHEN requests = $3 THEN now() + $4 * interval '1 millisecond' ELSE now() END,
+            last_error = $5,
+            failures = CASE WHEN $5::text IS NULL THEN 0 ELSE failures + 1 END,
+            failing_since = CASE WHEN $5::text IS NOT NULL THEN coalesce(failing_since, now()) END
+        WHERE queue = $1 AND key = $2 RETURNING due_at)
+    SELECT bool_or(due_at <= now()) AS due, pg_advisory_unlock(${lockOf("$2")}) FROM finished`
+const UNLOCK = `SELECT pg_advisory_unlock(${lockOf("$2")})`
 
 class Worker {
-    readonly running = new Map<string, Promise<void>>()
+    private readonly running = new Map<string, Promise<void>>()
     /** When a job was last found to be running in another instance. It must not keep the jobs behind it waiting. */
     private readonly elsewhere = new Map<string, number>()
-    private timer: NodeJS.Timeout | undefined
-    private looking: Promise<void> | undefined
-    private lookAgain = false
+    private readonly poll = setInterval(() => this.wake(), POLL_MS).unref()
+    private pause: NodeJS.Timeout | undefined
+    private claiming: Promise<void> | undefined
+    private mayHaveWork = false
     private stopped = false
 
-    constructor(private readonly pool: pg.Pool, private readonly log: Logger, private readonly queue: QueueName,
+    constructor(private readonly locks: Locks, private readonly log: Logger, private readonly queue: QueueName,
                 private readonly places: number, private readonly handler: Handler) {}
 
     wake(): void {
-        if (this.stopped) return
-        this.lookAgain = this.looking !== undefined
-        this.looking ??= this.startDueJobs()
-            .catch(error => this.log.warn(`PostgreSQL: ${messageOf(error)}`))
-            .finally(() => {
-                this.looking = undefined
-                clearTimeout(this.timer)
-                this.timer = setTimeout(() => this.wake(), this.lookAgain ? 0 : POLL_MS).unref()
-            })
+        this.mayHaveWork = true
+        this.fillPlaces()
     }
 
     async stop(): Promise<void> {
         this.stopped = true
-        await this.looking
+        clearInterval(this.poll)
+        await this.claiming
         await Promise.all(this.running.values())
     }
 
+    private fillPlaces(): void {
+        if (!this.mayHaveWork || this.stopped || this.pause || this.claiming || this.running.size >= this.places) return
+        this.mayHaveWork = false
+        this.claiming = this.startDueJobs()
+            .catch(error => this.log.warn(`PostgreSQL: ${messageOf(error)}`))
+            .finally(() => {
+                this.claiming = undefined
+                this.fillPlaces()
+            })
+    }
+
     private async startDueJobs(): Promise<void> {
-        if (this.running.size >= this.places) return
         for (const [key, time] of this.elsewhere) if (performance.now() - time > POLL_MS / 2) this.elsewhere.delete(key)
-        const { rows } = await this.pool.query<{ key: string }>(`
-            SELECT key FROM checkout.jobs WHERE queue = $1 AND due_at <= now() AND key <> ALL($2)
-            ORDER BY priority, due_at LIMIT $3`,
-        [this.queue, [...this.running.keys(), ...this.elsewhere.keys()], this.places - this.running.size])
-        for (const { key } of rows) {
-            this.running.set(key, this.runLocked(key)
+        const holder = this.locks.holder()
+        const free = this.places - this.running.size
+        const rows = await holder.query<Row>(
+            prepared(CLAIM, [this.queue, [...this.running.keys(), ...this.elsewhere.keys()], free]))
+        if (rows.length === free) this.mayHaveWork = true
+        for (const row of rows) {
+            if (!row.held) {
+                this.elsewhere.set(row.key, performance.now())
+                continue
+            }
+            this.running.set(row.key, this.run(holder, row)
                 .catch(error => this.log.warn(`PostgreSQL: ${messageOf(error)}`))
-                .then(ran => {
-                    this.running.delete(key)
-                    if (ran === false) this.elsewhere.set(key, performance.now())
-                    if (ran !== undefined) this.wake()
+                .then(isDueAgain => {
+                    this.running.delete(row.key)
+                    if (isDueAgain) this.mayHaveWork = true
+                    this.fillPlaces()
                 }))
         }
     }
 
-    /** Returns false if another instance has the job. */
-    private async runLocked(key: string): Promise<boolean> {
-        const db = await this.pool.connect()
-        try {
-            const { rows: [lock] } = await db.query<{ held: boolean }>(
-                `SELECT pg_try_advisory_lock(${LOCK}) AS held`, [this.queue, key])
-            if (lock?.held) {
-                await this.run(db, key)
-                await db.query(`SELECT pg_advisory_unlock(${LOCK})`, [this.queue, key])
-            }
-            db.release()
-            return lock?.held === true
-        } catch (error) {
-            db.release(true)
-            throw error
-        }
-    }
-
-    private async run(db: pg.PoolClient, key: string): Promise<void> {
-        const { rows: [row] } = await db.query<Row>(
-            "SELECT * FROM checkout.jobs WHERE queue = $1 AND key = $2 AND due_at <= now()", [this.queue, key])
-        if (!row) return
+    /** Returns whether the job is due again. */
+    private async run(holder: LockHolder, row: Row): Promise<boolean> {
+        const { key, data, priority } = row
         let next: Date | undefined
         let failure: string | undefined
         try {
-            next = await this.handler({ key, data: row.data, failingSince: row.failing_since, db })
+            next = await this.handler({ key, data, priority, dueAt: row.due_at, failingSince: row.failing_since, db: holder.db })
         } catch (error) {
-            failure = messageOf(error)
+            if (error instanceof PutBack) {
+                this.pauseFor(error.pauseMs)
+                await holder.query(prepared(UNLOCK, [this.queue, key]))
+                return true
+            }
+            // PostgreSQL rejects this character, and a failed FINISH would cost all jobs their locks.
+            failure = messageOf(error).replaceAll("\0", "")
             const longest = error instanceof NotYet ? NOT_YET_MAX_MS : RETRY_MAX_MS
             next = new Date(Date.now() + Math.min(RETRY_FIRST_MS * 2 ** row.failures, longest) * (1 - Math.random() / 4))
             this.log[error instanceof NotYet ? "debug" : "warn"]({ queue: this.queue, key, retry_at: next }, failure)
         }
-        // A request that came during the run may concern something that the handler had already read.
-        await db.query(`
-            UPDATE checkout.jobs SET
-                due_at = CASE WHEN requests = $3 THEN now() + $4 * interval '1 millisecond' ELSE now() END,
-                last_error = $5,
-                failures = CASE WHEN $5::text IS NULL THEN 0 ELSE failures + 1 END,
-                failing_since = CASE WHEN $5::text IS NOT NULL THEN coalesce(failing_since, now()) END
-            WHERE queue = $1 AND key = $2`, [this.queue, key, row.requests, next && next.getTime() - Date.now(), failure])
+        const [finished] = await holder.query<{ due: boolean | null }>(
+            prepared(FINISH, [this.queue, key, row.requests, next && next.getTime() - Date.now(), failure]))
+        return finished?.due === true
+    }
+
+    private pauseFor(pauseMs: number): void {
+        clearTimeout(this.pause)
+        this.pause = setTimeout(() => {
+            this.pause = undefined
+            this.wake()
+        }, pauseMs).unref()
     }
 }
 
 export class Jobs {
     private readonly workers = new Map<QueueName, Worker>()
 
-    constructor(private readonly pool: pg.Pool, private readonly log: Logger) {}
+    constructor(private readonly pool: pg.Pool, private readonly locks: Locks, private readonly log: Logger) {}
 
     /** Runs the jobs of a queue, up to `places` of them at a time. */
     work(queue: QueueName, places: number, handler: Handler): void {
-        this.workers.set(queue, new Worker(this.pool, this.log, queue, places, handler))
+        this.workers.set(queue, new Worker(this.locks, this.log, queue, places, handler))
         this.wake(queue)
     }
 
@@ -164,8 +198,9 @@ export class Jobs {
 
     /** Adds a job unless one with this key has ever been added. Lower priorities run first. */
     async addOnce(db: Queryable, queue: QueueName, key: string, data: object, priority: number): Promise<void> {
-        await db.query("INSERT INTO checkout.jobs (queue, key, data, priority) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING",
-            [queue, key, data, priority])
+        await db.query(prepared(
+            "INSERT INTO checkout.jobs (queue, key, data, priority) VALUES ($1, $2, $3, $4) ON CONFLICT DO NOTHING",
+            [queue, key, data, priority]))
         this.wake(queue)
     }
 

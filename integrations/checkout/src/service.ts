@@ -7,12 +7,13 @@ import type { Config } from "./config.js"
 import { connect } from "./database.js"
 import { unlessMissing } from "./errors.js"
 import { Jobs } from "./jobs.js"
+import { Locks } from "./locks.js"
 import { Members } from "./members.js"
 import { Sales } from "./sales.js"
 
-/** How many jobs of each queue run at a time. Each needs a connection to PostgreSQL. */
+/** How many jobs of each queue run at a time. */
 export const PLACES = { payment: 6, mail: 8, draw: 1 }
-const REQUEST_CONNECTIONS = 8
+const CONNECTIONS = 12
 /** Opening a session holds a connection while Stripe responds. These are apart, so that a slow Stripe delays no sign-in. */
 const OPENING_CONNECTIONS = 12
 
@@ -20,6 +21,7 @@ export class Service {
     readonly log: Logger
     readonly db: pg.Pool
     readonly openingDb: pg.Pool
+    readonly locks: Locks
     readonly jobs: Jobs
     readonly holdfast: Holdfast
     readonly stripe: Stripe
@@ -31,9 +33,10 @@ export class Service {
     constructor(readonly config: Config) {
         this.log = pino({ base: null, timestamp: pino.stdTimeFunctions.isoTime, formatters: { level: level => ({ level }) } },
             destination({ fd: 2, sync: true }))
-        this.db = connect(config.postgres_url, REQUEST_CONNECTIONS, this.log)
+        this.db = connect(config.postgres_url, CONNECTIONS, this.log)
         this.openingDb = connect(config.postgres_url, OPENING_CONNECTIONS, this.log)
-        this.jobs = new Jobs(connect(config.postgres_url, PLACES.payment + PLACES.mail + PLACES.draw + 2, this.log), this.log)
+        this.locks = new Locks(this.db)
+        this.jobs = new Jobs(this.db, this.locks, this.log)
         this.holdfast = this.holdfastAs(config.holdfast.key_file.newest)
         this.sales = new Sales(this.holdfast)
         this.members = new Members(config.sign_in.members_file, this.log)

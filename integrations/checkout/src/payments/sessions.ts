@@ -95,10 +95,11 @@ export async function findSessions(db: Queryable, column: "id" | "order_id" | "p
     return (await db.query<SessionRow>(query, [value])).rows
 }
 
+/** Writes only the columns in `changes`, because staff may have changed others since the row was read. */
 export async function updateSession(db: Queryable, row: SessionRow, changes: Partial<SessionRow>): Promise<void> {
     Object.assign(row, changes)
-    await db.query(`UPDATE checkout.sessions SET order_id = $2, state = $3, payment_intent = $4, manual_refunds = $5, hold = $6
-                    WHERE id = $1`, [row.id, row.order_id, row.state, row.payment_intent, row.manual_refunds, row.hold])
+    const assignments = Object.keys(changes).map((column, index) => `${column} = $${index + 2}`)
+    await db.query(`UPDATE checkout.sessions SET ${assignments.join(", ")} WHERE id = $1`, [row.id, ...Object.values(changes)])
 }
 
 /** Runs the payment jobs of the sessions that match, and returns those sessions. */
