@@ -1,5 +1,5 @@
 /** The configuration file: its schema, and the secrets that it names. */
-import { readFileSync } from "node:fs"
+import { opendirSync, readFileSync } from "node:fs"
 import { isIP } from "node:net"
 import path from "node:path"
 import ipaddr from "ipaddr.js"
@@ -33,6 +33,23 @@ const webUrl = urlWith(/^https?$/, "https:// or http://")
 const baseUrl = webUrl.transform(text => text.replace(/\/+$/, ""))
 const origin = webUrl.pipe(z.string().refine(text => new URL(text).href === new URL(text).origin + "/", "must have no path"))
     .transform(text => new URL(text).origin)
+const ownUrl = webUrl.transform((text, context) => {
+    const { href, origin, pathname } = new URL(text)
+    if (href !== origin + pathname || !/^(\/[\w.~-]+)*\/?$/.test(pathname)) {
+        context.addIssue("must have only a host and a plain path, such as https://shop.example/shop")
+    }
+    return href.replace(/\/$/, "")
+})
+
+const timeZone = z.string().transform((name, context) => {
+    try {
+        if (/^[a-z]/i.test(name)) return new Intl.DateTimeFormat("en", { timeZone: name }).resolvedOptions().timeZone
+    } catch {
+        // The zone is unknown.
+    }
+    context.addIssue("must be the name of a time zone, such as Europe/Berlin")
+    return z.NEVER
+})
 
 const listener = z.string().transform((text, context) => {
     const [, host, port] = /^\[?(.+?)\]?:(\d{1,5})$/.exec(text) ?? []
@@ -47,9 +64,14 @@ const address = z.string().transform((text, context) => {
     return normalized ?? z.NEVER
 })
 
+const role = z.strictObject({ addresses: z.array(address) }).prefault({ addresses: [] })
+
+/** Intl has names for these codes, but they are groups of countries or reserved. */
+const NOT_COUNTRIES = ["EU", "EZ", "UN", "QO", "XA", "XB"]
+
 /** UK and other aliases are not the ISO codes that Stripe wants. */
 function isCountry(code: string): boolean {
-    return /^[A-Z]{2}$/.test(code) && new Intl.Locale(`und-${code}`).region === code
+    return /^[A-Z]{2}$/.test(code) && !NOT_COUNTRIES.includes(code) && new Intl.Locale(`und-${code}`).region === code
         && new Intl.DisplayNames("en", { type: "region" }).of(code) !== code
 }
 
@@ -62,6 +84,13 @@ const delivery = z.strictObject({
 
 function schemaIn(folder: string) {
     const file = z.string().min(1).transform(name => path.resolve(folder, name))
+    const directory = file.superRefine((name, context) => {
+        try {
+            opendirSync(name).closeSync()
+        } catch (error) {
+            context.addIssue(`${name} must be a readable folder: ${messageOf(error)}`)
+        }
+    })
     /** The lines of a secret file. During a rotation it has several: all of them verify, and the last one signs. */
     const secrets = (form = /./, expected = "a secret") => file.transform((name, context) => {
         try {
@@ -77,13 +106,15 @@ function schemaIn(folder: string) {
     const tokenSecrets = secrets(/^.{32,128}$/, "a secret of 32 to 128 bytes")
     const webhookSecrets = secrets(/^whsec_\S+$/, "a secret that starts with whsec_")
     return z.strictObject({
-        url: origin,
+        url: ownUrl,
         listen: listener,
         listen_private: listener.prefault("127.0.0.1:8070"),
         tls_file: file.optional(),
         trusted_proxies: z.array(z.string().refine(text => isIP(text) || ipaddr.isValidCIDR(text) && !/\/0+$/.test(text),
             "must be an IP address or a range such as 10.0.0.0/8")).default([]),
         postgres_url: z.string().regex(/^postgres(ql)?:\/\//, "must start with postgresql://"),
+        time_zone: timeZone.optional(),
+        pictures_dir: directory.optional(),
         holdfast: z.strictObject({
             url: baseUrl,
             api_url: baseUrl.optional(),
@@ -97,6 +128,7 @@ function schemaIn(folder: string) {
             key_file: secrets(/^[sr]k_\S+$/, "a secret key (sk_…) or a restricted key (rk_…)"),
             webhook_secret_file: webhookSecrets,
             api_url: origin.optional(),
+            requests_per_second: z.int().positive().optional(),
             tax: z.enum(["none", "included", "added"]).default("none"),
             promotion_codes: z.boolean().default(false),
             countries: z.array(z.string().refine(isCountry, "must be a country code such as DE or GB")).default([]),
@@ -120,12 +152,24 @@ function schemaIn(folder: string) {
                 verify_url: webUrl.optional(),
             }).optional(),
         }).prefault({}),
-        warehouse: z.strictObject({ addresses: z.array(address) }).prefault({ addresses: [] }),
+        warehouse: role,
+        support: role,
+        accounting: role,
+    }).refine(config => !config.sign_in.captcha || new URL(config.url).origin !== new URL(config.holdfast.url).origin, {
+        when: ({ issues }) => issues.length === 0,
+        path: ["sign_in", "captcha"],
+        error: "its script could read buyers' tokens, because url has the same origin as holdfast.url. "
+            + "Give the gateway a second host name and use it in url, such as https://checkout.shop.example/shop",
     })
 }
 
 /** The settings under their names in the file, except that the options for secrets hold the secrets. */
 export type Config = z.output<ReturnType<typeof schemaIn>>
+
+/** Everyone who has a role on the staff page. */
+export function staffAddresses({ warehouse, support, accounting }: Config): string[] {
+    return [...warehouse.addresses, ...support.addresses, ...accounting.addresses]
+}
 
 /** Throws a ConfigError that names every mistake. */
 export function readConfig(file: string): Config {

@@ -96,7 +96,9 @@ async function main(): Promise<void> {
     if (values.help) return print(USAGE)
     const command = COMMANDS.get(name)
     if (command?.operands !== operands.length) throw new ConfigError(USAGE)
-    await command.run(new Service(readConfig(values.config ?? DEFAULT_CONFIG)), operands[0] ?? "", values.yes ?? false)
+    const config = readConfig(values.config ?? DEFAULT_CONFIG)
+    if (config.time_zone) process.env.TZ = config.time_zone
+    await command.run(new Service(config), operands[0] ?? "", values.yes ?? false)
 }
 
 // The error of a closed pipe also reaches the callback in `print`.

@@ -59,7 +59,7 @@ describe("operation", { concurrency: 4 }, () => {
         const cases: [Settings, RegExp][] = [
             [{ url: undefined }, /: url: is missing/],
             [{ url: "shop.example" }, /: url: must be a URL/],
-            [{ url: "https://shop.example/checkout" }, /: url: must have no path/],
+            [{ url: "https://shop.example/checkout?a=b" }, /: url: must have only a host and a plain path/],
             [{ listen: "8443" }, /: listen: must be HOST:PORT/],
             [{ listen_private: "127.0.0.1:65536" }, /: listen_private: must be HOST:PORT/],
             [{ trusted_proxies: ["proxy"] }, /: trusted_proxies.0: must be an IP address/],

@@ -60,7 +60,7 @@ async function awaitPaymentJob(db: Queryable, order: string): Promise<void> {
     if (rowCount) throw new NotYet("The order's payment has not been settled yet.")
 }
 
-async function aboutOrder(service: Service, db: Queryable, mail: Of<"turn" | "receipt" | "expired">, sale: Sale, buyer: Buyer):
+async function aboutOrder(service: Service, db: Queryable, mail: Mail & { order: string }, sale: Sale, buyer: Buyer):
     Promise<Text | undefined> {
     const { language } = buyer
     const words = WORDS[language].mail

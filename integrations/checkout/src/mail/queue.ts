@@ -11,19 +11,24 @@ interface AboutOrder {
 /** It is stored with the job, so it holds no personal data. */
 export type Mail =
     | { kind: "sign-in", link: string }
-    | { kind: "turn" | "receipt" | "expired" } & AboutOrder
+    | { kind: "turn" | "expired" | "exchanged" | "handed-over" } & AboutOrder
+    | { kind: "receipt", again?: string } & AboutOrder
+    | { kind: "shipped", parcel: string } & AboutOrder
     | { kind: "refunded", refund: string, amount: number, accepted: boolean } & AboutOrder
     | { kind: "not-drawn", sale: string, user: string, entry: string }
     | { kind: "staff", occasion: string, advice: string, payment?: { id: string, order: string, sale: string, amount: number } }
 
 /** A buyer whose turn has come has minutes to pay, and must not wait behind a crowd that signs in or was not drawn. */
 const PRIORITIES: Record<Mail["kind"], number> = {
-    "turn": 0, "staff": 0, "sign-in": 1, "receipt": 2, "refunded": 2, "expired": 2, "not-drawn": 3,
+    "turn": 0, "staff": 0, "sign-in": 1, "receipt": 2, "refunded": 2, "expired": 2, "exchanged": 2, "handed-over": 2,
+    "shipped": 3, "not-drawn": 3,
 }
 
 function occasionOf(mail: Mail): string {
     switch (mail.kind) {
     case "sign-in": return mail.link
+    case "receipt": return [mail.order, mail.user, mail.again].filter(part => part).join(" ")
+    case "shipped": return `${mail.order} ${mail.parcel}`
     case "refunded": return mail.refund
     case "not-drawn": return `${mail.sale} ${mail.user} ${mail.entry}`
     case "staff": return mail.occasion

@@ -1,13 +1,14 @@
 /** The routes of the two listeners: the public one for buyers and Stripe, and the private one for holdfast and monitoring. */
-import express, { type ErrorRequestHandler, type Express } from "express"
+import express, { Router, type ErrorRequestHandler, type Express } from "express"
 import { messageOf, withoutAddresses } from "../errors.js"
 import type { Service } from "../service.js"
+import { staffRoutes } from "../staff/routes.js"
 import { WORDS } from "../words/index.js"
 import { receiveHoldfastEvent, receiveStripeEvent } from "./events.js"
 import { html, languageOf, sendNotFound, sendPage } from "./html.js"
 import { payRoutes } from "./pay.js"
+import { sendPicture } from "./pictures.js"
 import { signInRoutes } from "./sign-in.js"
-import { warehouseRoutes } from "./warehouse.js"
 
 const signedBody = express.raw({ type: () => true, limit: "1mb", inflate: false })
 
@@ -33,16 +34,20 @@ function failed(service: Service): ErrorRequestHandler {
 }
 
 export function publicApp(service: Service): Express {
-    return newApp().set("trust proxy", service.config.trusted_proxies)
+    const { origin, pathname } = new URL(service.config.url)
+    const routes = Router()
         .post("/events/stripe", signedBody, (request, response) => receiveStripeEvent(service, request, response))
+        .get("/pictures/:name", sendPicture(service.config.pictures_dir))
+        .use(staffRoutes(service))
         .use((request, response, next) => {
             // A form on another site could otherwise sign a visitor in as somebody else.
-            if (request.method !== "POST" || (request.get("origin") ?? service.config.url) === service.config.url) return next()
+            if (request.method !== "POST" || (request.get("origin") ?? origin) === origin) return next()
             response.status(403).type("text").send(`Please use this form at ${service.config.url}.\n`)
         })
         .use(express.urlencoded({ limit: "32kb", parameterLimit: 16, inflate: false }))
         .use(signInRoutes(service), payRoutes(service))
-        .use("/warehouse", warehouseRoutes(service))
+    return newApp().set("trust proxy", service.config.trusted_proxies)
+        .use(pathname, routes)
         .use(sendNotFound)
         .use(failed(service))
 }

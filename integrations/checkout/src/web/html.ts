@@ -53,9 +53,13 @@ export interface Page {
     body?: Html
     /** Where a captcha loads its script and its frame from. */
     sources?: string | undefined
+    /** The browser loads the page again after this time. */
+    refreshSeconds?: number
 }
 
-export function sendPage(response: Response, status: number, { language, sale, heading, body, sources = "" }: Page): void {
+export function sendPage(response: Response, status: number, page: Page): void {
+    const { language, sale, heading, body, sources = "", refreshSeconds } = page
+    if (refreshSeconds !== undefined) response.set("Refresh", String(Math.ceil(refreshSeconds)))
     const words = WORDS[language].page
     const style = STYLE + accentStyle(sale?.page.accent)
     const hash = createHash("sha256").update(style).digest("base64")

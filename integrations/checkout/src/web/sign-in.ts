@@ -8,6 +8,7 @@ import { Router, type Request, type Response } from "express"
 import ipaddr from "ipaddr.js"
 import { normalizeAddress } from "../address.js"
 import { findBuyer, findLink, requestLink, seal, unseal, useLink, type Buyer } from "../buyers.js"
+import { staffAddresses } from "../config.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { WORDS, type Language } from "../words/index.js"
@@ -24,6 +25,11 @@ export async function signedIn(service: Service, request: Request, maxAgeMs = CO
     return userId && Date.now() - Number(time) < maxAgeMs ? findBuyer(service.db, userId) : undefined
 }
 
+/** A cookie from before `url` got its path has the path /. */
+export function signOut(service: Service, response: Response): void {
+    for (const path of new Set([new URL(service.config.url).pathname, "/"])) response.clearCookie(COOKIE, { path })
+}
+
 /** An IPv6 customer has a whole network, so that counts as one client. */
 function clientOf(request: Request): string {
     // Some proxies append the client's port.
@@ -34,9 +40,9 @@ function clientOf(request: Request): string {
         : address.toString()
 }
 
-/** Without a sale, the sign-in is for the warehouse. */
+/** Without a sale, the sign-in is for staff. */
 async function admits(service: Service, sale: Sale | undefined, email: string): Promise<boolean> {
-    return sale ? service.members.admits(email) : service.config.warehouse.addresses.includes(email)
+    return sale ? service.members.admits(email) : staffAddresses(service.config).includes(email)
 }
 
 interface Form {
@@ -55,11 +61,11 @@ export async function sendForm(service: Service, request: Request, response: Res
 <input type="hidden" name="lang" value="${language}">`
     const status = problem ? { badAddress: 400, badCaptcha: 403, tooMany: 429, linkUsed: 410 }[problem] : 200
     sendPage(response, status, {
-        language, sale, heading: sale ? words.signIn : words.warehouse, sources: captcha?.sources, body: html`
+        language, sale, heading: sale ? words.signIn : words.staff, sources: captcha?.sources, body: html`
 ${problem && html`<p role="alert">${words[problem]}</p>`}
-${known && html`<form method="post" action="/continue">${hidden}<button>${words.continueAs(buyer.email)}</button></form>`}
+${known && html`<form method="post" action="${service.config.url}/continue">${hidden}<button>${words.continueAs(buyer.email)}</button></form>`}
 <p>${known ? words.otherAddress : words.intro}</p>
-<form method="post" action="/sign-in">${hidden}
+<form method="post" action="${service.config.url}/sign-in">${hidden}
 <label for="email">${words.email}</label>
 <input id="email" name="email" type="email" autocomplete="email" maxlength="254" required value="${field(request, "email")}">
 ${captcha?.markup}<button>${words.send}</button></form>`,
@@ -74,8 +80,8 @@ async function sendToSale(service: Service, response: Response, sale: Sale, buye
 
 async function mailLink(service: Service, request: Request, response: Response): Promise<void> {
     const sale = await service.sales.get(field(request, "sale"))
-    const forWarehouse = !field(request, "sale") && service.config.warehouse.addresses.length > 0
-    if (!sale && !forWarehouse) return sendNotFound(request, response)
+    const forStaff = !field(request, "sale") && staffAddresses(service.config).length > 0
+    if (!sale && !forStaff) return sendNotFound(request, response)
     const language = languageOf(request, sale)
     const refuse = (problem: Form["problem"]) => sendForm(service, request, response, { sale, language, problem })
     const email = normalizeAddress(field(request, "email"))
@@ -105,14 +111,15 @@ async function followLink(service: Service, request: Request, response: Response
     if (link.sale_id !== null && !sale) return sendNotFound(request, response)
     const usable = link.usable && await admits(service, sale, link.email)
     if (usable && request.method !== "POST") return sendPage(response, 200, {
-        language, sale, heading: WORDS[language].page.signIn, body: html`<form method="post" action="/link">
+        language, sale, heading: WORDS[language].page.signIn, body: html`<form method="post" action="${service.config.url}/link">
 <input type="hidden" name="token" value="${token}"><button>${WORDS[language].page.continueAs(link.email)}</button></form>`,
     })
     const buyer = usable && await useLink(service.db, link.id)
     if (!buyer) return sendForm(service, request, response, { sale, language, problem: "linkUsed" })
     response.cookie(COOKIE, seal(service, "cookie", `${buyer.user_id}:${Date.now()}`),
-        { httpOnly: true, sameSite: "lax", secure: service.config.url.startsWith("https:"), maxAge: COOKIE_MS })
-    return sale ? sendToSale(service, response, sale, buyer) : response.redirect(303, "/warehouse")
+        { httpOnly: true, sameSite: "lax", secure: service.config.url.startsWith("https:"), maxAge: COOKIE_MS,
+            path: new URL(service.config.url).pathname })
+    return sale ? sendToSale(service, response, sale, buyer) : response.redirect(303, `${service.config.url}/staff`)
 }
 
 export function signInRoutes(service: Service): Router {

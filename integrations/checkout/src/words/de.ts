@@ -1,4 +1,5 @@
 import type { Words } from "./en.js"
+import { formatDuration } from "./format.js"
 
 export const de: Words = {
     page: {
@@ -19,6 +20,18 @@ export const de: Words = {
         payEnded: "Dieser Zahlungslink gilt nicht mehr. Bitte kehren Sie zum Verkauf zurück.",
         failed: "Etwas ist schiefgegangen. Bitte versuchen Sie es gleich noch einmal.",
         tryAgain: "Erneut versuchen",
+        signOut: "Abmelden",
+        sentWait: time =>
+            `Gerade melden sich viele an. Ihre E-Mail braucht etwa ${time}. Sie müssen sie nicht erneut anfordern.`,
+        busyNetwork:
+            "Aus Ihrem Netzwerk kamen zu viele Anmeldungen. Nutzen Sie etwa mobile Daten oder versuchen Sie es später.",
+        payWaitTitle: "Ihre Zahlungsseite wird vorbereitet",
+        payWait: seconds =>
+            `Ihre Bestellung bleibt reserviert. In etwa ${formatDuration("de", seconds)} geht es automatisch weiter.`,
+        toSale: "Zum Verkauf",
+        help: "Hilfe",
+        terms: "AGB",
+        staff: "Team-Seite",
         privacy: "Datenschutz",
         imprint: "Impressum",
         warehouse: "Lagerlisten",
@@ -31,6 +44,13 @@ export const de: Words = {
         discount: "Rabatt",
         total: "Gesamt",
         address: "Lieferadresse",
+        payBy: time => `Ihre Bestellung ist bis ${time} reserviert.`,
+        pay: "Jetzt bezahlen",
+        view: "Bestellung ansehen",
+        refunded: "Erstattet",
+        ended: "Diese Bestellung ist nicht mehr aktiv.",
+        carrier: "Versanddienst",
+        tracking: "Sendungsnummer",
     },
     mail: {
         private: "Leiten Sie diese E-Mail nicht weiter. Wer den Link hat, kann sich in Ihrem Namen anmelden.",
@@ -47,6 +67,19 @@ export const de: Words = {
             subject: sale => `Ihr Beleg: ${sale}`,
             text: "Vielen Dank. Ihre Bestellung ist bezahlt.",
             link: "Hier sehen Sie Ihre Bestellung:",
+        },
+        shipped: {
+            subject: sale => `Ihre Bestellung ist unterwegs: ${sale}`,
+            text: id => `Wir haben ein Paket zur Bestellung ${id} verschickt.`,
+        },
+        exchanged: {
+            subject: sale => `Ihre neue Bestellung: ${sale}`,
+            text: "Ihr Umtausch ist bestätigt. Diese Bestellung ersetzt Ihre bisherige.",
+            received: "Diese Bestellung wurde auf Sie übertragen. Sie ist bereits bezahlt.",
+        },
+        handedOver: {
+            subject: sale => `Ihre Bestellung wurde übertragen: ${sale}`,
+            text: id => `Die Bestellung ${id} wurde auf eine andere Person übertragen.`,
         },
         expired: {
             subject: sale => `Ihre Reservierung ist abgelaufen: ${sale}`,

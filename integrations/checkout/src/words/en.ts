@@ -1,3 +1,5 @@
+import { formatDuration } from "./format.js"
+
 export const en = {
     page: {
         signIn: "Sign in",
@@ -17,6 +19,18 @@ export const en = {
         payEnded: "This payment link is no longer valid. Please return to the sale.",
         failed: "Something went wrong. Please try again in a moment.",
         tryAgain: "Try again",
+        signOut: "Sign out",
+        sentWait: (time: string): string =>
+            `Many people are signing in. Your email will take about ${time}. You do not need to ask again.`,
+        busyNetwork:
+            "Too many sign-ins have come from your network. Use another one, such as mobile data, or try again later.",
+        payWaitTitle: "Your payment page is being prepared",
+        payWait: (seconds: number): string =>
+            `Your order stays reserved. This page continues automatically in about ${formatDuration("en", seconds)}.`,
+        toSale: "Go to the sale",
+        help: "Help",
+        terms: "Terms",
+        staff: "Staff page",
         privacy: "Privacy",
         imprint: "Legal notice",
         warehouse: "Warehouse lists",
@@ -29,6 +43,13 @@ export const en = {
         discount: "Discount",
         total: "Total",
         address: "Delivery address",
+        payBy: (time: string): string => `Your order is reserved until ${time}.`,
+        pay: "Pay now",
+        view: "View order",
+        refunded: "Refunded",
+        ended: "This order is no longer active.",
+        carrier: "Carrier",
+        tracking: "Tracking number",
     },
     mail: {
         private: "Do not forward this email. Anyone who has the link can sign in as you.",
@@ -45,6 +66,19 @@ export const en = {
             subject: (sale: string): string => `Your receipt: ${sale}`,
             text: "Thank you. Your order is paid.",
             link: "You can see your order here:",
+        },
+        shipped: {
+            subject: (sale: string): string => `Your order has been shipped: ${sale}`,
+            text: (id: string): string => `We have shipped a parcel for order ${id}.`,
+        },
+        exchanged: {
+            subject: (sale: string): string => `Your new order: ${sale}`,
+            text: "Your exchange is confirmed. This order replaces your previous one.",
+            received: "This order has been transferred to you. It is already paid.",
+        },
+        handedOver: {
+            subject: (sale: string): string => `Your order has been transferred: ${sale}`,
+            text: (id: string): string => `Order ${id} has been transferred to another person.`,
         },
         expired: {
             subject: (sale: string): string => `Your reservation has expired: ${sale}`,

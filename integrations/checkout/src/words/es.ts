@@ -1,4 +1,5 @@
 import type { Words } from "./en.js"
+import { formatDuration } from "./format.js"
 
 export const es: Words = {
     page: {
@@ -19,6 +20,17 @@ export const es: Words = {
         payEnded: "Este enlace de pago ya no es válido. Vuelva a la venta.",
         failed: "Algo ha fallado. Vuelva a intentarlo en un momento.",
         tryAgain: "Reintentar",
+        signOut: "Cerrar sesión",
+        sentWait: time =>
+            `Muchas personas están iniciando sesión. Su correo tardará cerca de ${time}. No hace falta pedirlo de nuevo.`,
+        busyNetwork: "Hay demasiados inicios de sesión desde su red. Use otra, como los datos móviles, o inténtelo más tarde.",
+        payWaitTitle: "Estamos preparando su página de pago",
+        payWait: seconds =>
+            `Su pedido sigue reservado. Esta página continuará sola en cerca de ${formatDuration("es", seconds)}.`,
+        toSale: "Ir a la venta",
+        help: "Ayuda",
+        terms: "Condiciones",
+        staff: "Página del personal",
         privacy: "Privacidad",
         imprint: "Aviso legal",
         warehouse: "Listas del almacén",
@@ -31,6 +43,13 @@ export const es: Words = {
         discount: "Descuento",
         total: "Total",
         address: "Dirección de entrega",
+        payBy: time => `Su pedido está reservado hasta el ${time}.`,
+        pay: "Pagar ahora",
+        view: "Ver el pedido",
+        refunded: "Reembolsado",
+        ended: "Este pedido ya no está activo.",
+        carrier: "Transportista",
+        tracking: "Número de seguimiento",
     },
     mail: {
         private: "No reenvíe este correo. Quien tenga el enlace puede iniciar sesión en su nombre.",
@@ -47,6 +66,19 @@ export const es: Words = {
             subject: sale => `Su recibo: ${sale}`,
             text: "Gracias. Su pedido está pagado.",
             link: "Puede ver su pedido aquí:",
+        },
+        shipped: {
+            subject: sale => `Su pedido ha sido enviado: ${sale}`,
+            text: id => `Hemos enviado un paquete del pedido ${id}.`,
+        },
+        exchanged: {
+            subject: sale => `Su nuevo pedido: ${sale}`,
+            text: "Su cambio está confirmado. Este pedido sustituye al anterior.",
+            received: "Se le ha transferido este pedido. Ya está pagado.",
+        },
+        handedOver: {
+            subject: sale => `Su pedido ha sido transferido: ${sale}`,
+            text: id => `El pedido ${id} se ha transferido a otra persona.`,
         },
         expired: {
             subject: sale => `Su reserva ha caducado: ${sale}`,

@@ -1,4 +1,5 @@
 import type { Words } from "./en.js"
+import { formatDuration } from "./format.js"
 
 export const fr: Words = {
     page: {
@@ -19,6 +20,17 @@ export const fr: Words = {
         payEnded: "Ce lien de paiement n’est plus valable. Veuillez retourner à la vente.",
         failed: "Une erreur s’est produite. Veuillez réessayer dans un instant.",
         tryAgain: "Réessayer",
+        signOut: "Se déconnecter",
+        sentWait: time =>
+            `Les connexions sont nombreuses. Votre e-mail arrivera dans environ ${time}. Inutile de le redemander.`,
+        busyNetwork: "Trop de connexions proviennent de votre réseau. Passez par les données mobiles ou réessayez plus tard.",
+        payWaitTitle: "Votre page de paiement est en préparation",
+        payWait: seconds =>
+            `Votre commande reste réservée. La suite s’affichera dans environ ${formatDuration("fr", seconds)}.`,
+        toSale: "Accéder à la vente",
+        help: "Aide",
+        terms: "Conditions",
+        staff: "Espace équipe",
         privacy: "Confidentialité",
         imprint: "Mentions légales",
         warehouse: "Listes pour l’entrepôt",
@@ -31,6 +43,13 @@ export const fr: Words = {
         discount: "Remise",
         total: "Total",
         address: "Adresse de livraison",
+        payBy: time => `Votre commande est réservée jusqu’au ${time}.`,
+        pay: "Payer maintenant",
+        view: "Voir la commande",
+        refunded: "Remboursé",
+        ended: "Cette commande n’est plus active.",
+        carrier: "Transporteur",
+        tracking: "Numéro de suivi",
     },
     mail: {
         private: "Ne transférez pas cet e-mail. Toute personne ayant le lien peut se connecter à votre place.",
@@ -47,6 +66,19 @@ export const fr: Words = {
             subject: sale => `Votre reçu\u00a0: ${sale}`,
             text: "Merci. Votre commande est payée.",
             link: "Vous pouvez consulter votre commande ici\u00a0:",
+        },
+        shipped: {
+            subject: sale => `Votre commande a été expédiée\u00a0: ${sale}`,
+            text: id => `Nous avons expédié un colis pour la commande ${id}.`,
+        },
+        exchanged: {
+            subject: sale => `Votre nouvelle commande\u00a0: ${sale}`,
+            text: "Votre échange est confirmé. Cette commande remplace la précédente.",
+            received: "Cette commande vous a été transférée. Elle est déjà payée.",
+        },
+        handedOver: {
+            subject: sale => `Votre commande a été transférée\u00a0: ${sale}`,
+            text: id => `La commande ${id} a été transférée à une autre personne.`,
         },
         expired: {
             subject: sale => `Votre réservation a expiré\u00a0: ${sale}`,

@@ -5,6 +5,8 @@ import { es } from "./es.js"
 import { fr } from "./fr.js"
 import { zh } from "./zh.js"
 
+export { formatDuration, formatMoney, formatTime } from "./format.js"
+
 export const WORDS = { en, de, fr, es, zh } satisfies Record<string, Words>
 
 export type Language = keyof typeof WORDS

@@ -1,4 +1,5 @@
 import type { Words } from "./en.js"
+import { formatDuration } from "./format.js"
 
 export const zh: Words = {
     page: {
@@ -19,6 +20,15 @@ export const zh: Words = {
         payEnded: "此付款链接已失效，请返回销售页面。",
         failed: "出现问题，请稍后重试。",
         tryAgain: "重试",
+        signOut: "退出登录",
+        sentWait: time => `当前登录人数较多，邮件约需${time}送达，无需重复请求。`,
+        busyNetwork: "您所在网络的登录请求过多。请改用其他网络（如移动数据），或稍后重试。",
+        payWaitTitle: "正在准备付款页面",
+        payWait: seconds => `您的订单仍为您保留。本页面将在约${formatDuration("zh", seconds)}后自动继续。`,
+        toSale: "前往销售页面",
+        help: "帮助",
+        terms: "条款",
+        staff: "员工页面",
         privacy: "隐私政策",
         imprint: "法律声明",
         warehouse: "仓库清单",
@@ -31,6 +41,13 @@ export const zh: Words = {
         discount: "折扣",
         total: "合计",
         address: "收货地址",
+        payBy: time => `您的订单将保留至 ${time}。`,
+        pay: "立即付款",
+        view: "查看订单",
+        refunded: "已退款",
+        ended: "此订单已失效。",
+        carrier: "承运商",
+        tracking: "运单号",
     },
     mail: {
         private: "请勿转发此邮件。任何持有该链接的人都能以您的身份登录。",
@@ -47,6 +64,19 @@ export const zh: Words = {
             subject: sale => `您的收据：${sale}`,
             text: "谢谢，您的订单已付款。",
             link: "您可以在此查看订单：",
+        },
+        shipped: {
+            subject: sale => `您的订单已发货：${sale}`,
+            text: id => `订单 ${id} 的包裹已寄出。`,
+        },
+        exchanged: {
+            subject: sale => `您的新订单：${sale}`,
+            text: "换货已确认，此订单将取代您之前的订单。",
+            received: "此订单已转让给您，且已付款。",
+        },
+        handedOver: {
+            subject: sale => `您的订单已转让：${sale}`,
+            text: id => `订单 ${id} 已转让给他人。`,
         },
         expired: {
             subject: sale => `您的预留已过期：${sale}`,

@@ -24,6 +24,8 @@ export type Settings = Record<string, unknown>
 
 export interface ShopOptions extends DemoOptions {
     config?: Settings
+    /** The path of the service's `url`, such as /shop. */
+    prefix?: string
     /** Files beside the configuration file, by name. */
     files?: Record<string, string>
     /** The service's main.js; by default the one of this build. */
@@ -88,9 +90,9 @@ export class Shop {
 
     private constructor(
         readonly cluster: Cluster, readonly stripe: StripeStandIn, readonly mail: MailServer, private readonly family: Shop[],
-        port: number, privatePort: number, program: string | undefined,
+        port: number, privatePort: number, { program, prefix = "" }: ShopOptions,
     ) {
-        this.url = `http://127.0.0.1:${port}`
+        this.url = `http://127.0.0.1:${port}${prefix}`
         this.privateUrl = `http://127.0.0.1:${privatePort}`
         this.dir = path.join(cluster.dir, this.name)
         this.configFile = path.join(this.dir, "checkout.toml")
@@ -101,7 +103,7 @@ export class Shop {
     /** Call `stop` afterwards. If the process dies instead, everything is still ended and removed. */
     static async start(options: ShopOptions = {}): Promise<Shop> {
         const port = await reservePort(), family: Shop[] = []
-        const cluster = await Cluster.start(`http://127.0.0.1:${port}`, options)
+        const cluster = await Cluster.start(`http://127.0.0.1:${port}${options.prefix ?? ""}`, options)
         try {
             return await Shop.open(cluster, family, port, options)
         } catch (error) {
@@ -112,7 +114,7 @@ export class Shop {
 
     private static async open(cluster: Cluster, family: Shop[], port: number, options: ShopOptions): Promise<Shop> {
         const [stripe, mail, privatePort] = await Promise.all([StripeStandIn.start(), MailServer.start(), reservePort()])
-        const shop = new Shop(cluster, stripe, mail, family, port, privatePort, options.program)
+        const shop = new Shop(cluster, stripe, mail, family, port, privatePort, options)
         await cluster.db.query(`CREATE DATABASE ${shop.name}`)
         const sink = z.object({ secret: z.string() }).parse(await cluster.ctl("webhook", "add", shop.name,
             `${options.eventProxy ?? shop.privateUrl}/events/holdfast`, "--type", "order,payment,sale"))
@@ -194,9 +196,9 @@ export class Shop {
         return id
     }
 
-    /** A request to the service's public listener that follows no redirect. With `form`, it is a POST. */
+    /** A request to a URL, or to a path below the service's `url`, that follows no redirect. With `form`, it is a POST. */
     fetch(target: string, form?: Record<string, string>, headers: Record<string, string> = {}): Promise<Response> {
-        return fetch(new URL(target, this.url),
+        return fetch(target.startsWith("/") ? this.url + target : target,
             { redirect: "manual", headers, ...form && { method: "POST", body: new URLSearchParams(form) } })
     }
 
@@ -230,8 +232,8 @@ export class Shop {
     /** The target of the sale page's "Pay" button, for `fetch`. */
     async payLink({ holdfast, sale }: Buyer): Promise<string> {
         const { checkout_url, state } = await holdfast.call("getBuyer", { path: { sale } })
-        const { pathname, search } = new URL(checkout_url ?? assert.fail(`the buyer has nothing to pay: ${state}`))
-        return pathname + search
+        const { search } = new URL(checkout_url ?? assert.fail(`the buyer has nothing to pay: ${state}`))
+        return `/pay${search}`
     }
 
     /** Clicks "Pay", and returns the session at which the buyer arrives. */

@@ -1,0 +1,79 @@
+/**
+ * Adapts the rate of mails to the server's limit, which no server announces.
+ *
+ * Attempts take turns, with a gap between them. A mail that is refused and then accepted proves that there is a limit, and
+ * widens the gap; every other accepted mail narrows it. Refusals in a row add a pause that ends with the next accepted mail,
+ * so a limit per minute or per hour is used in full.
+ */
+import { setTimeout } from "node:timers/promises"
+
+const GAP_STEP_MS = 2
+const GAP_GROWTH = 1.1
+const GAP_DECAY = 0.99
+const PAUSE_FIRST_MS = 10
+const WAIT_MAX_MS = 1000
+/** The measured rate forgets the past with this time constant, which counts only the time spent sending. */
+const MEMORY_MS = 60_000
+
+export class MailPace {
+    private gapMs = 0
+    private pauseMs = 0
+    private lastTurn = Promise.resolve()
+    private lastTurnAt = 0
+    private underWay = 0
+    private readonly measured = { mails: 0, busyMs: 0, at: 0 }
+
+    /** How much each queued mail adds to the wait of those behind it. */
+    get secondsPerMail(): number {
+        this.measure()
+        return Math.max(this.gapMs, this.measured.busyMs / Math.max(this.measured.mails, 1)) / 1000
+    }
+
+    /** Calls `attempt` in its turn, and up to `retries` more times while `isThrottled` holds for its error. */
+    async send(attempt: () => Promise<unknown>, retries: number, isThrottled: (error: unknown) => boolean): Promise<void> {
+        this.measure()
+        this.underWay++
+        try {
+            for (let refusals = 0; ; refusals++) {
+                await this.turn()
+                try {
+                    await attempt()
+                    return this.accepted(refusals)
+                } catch (error) {
+                    if (refusals === retries || !isThrottled(error)) throw error
+                    this.pauseMs = Math.min(this.pauseMs * 1.5 + PAUSE_FIRST_MS, WAIT_MAX_MS)
+                }
+            }
+        } finally {
+            this.measure()
+            this.underWay--
+        }
+    }
+
+    private turn(): Promise<void> {
+        this.lastTurn = this.lastTurn.then(async () => {
+            const waitMs = this.lastTurnAt + this.gapMs - performance.now()
+            if (waitMs >= 1) await setTimeout(waitMs)
+            // The previous attempt may have been accepted meanwhile, which ends the pause.
+            while (performance.now() < this.lastTurnAt + this.pauseMs) await setTimeout(PAUSE_FIRST_MS)
+            this.lastTurnAt = performance.now()
+        })
+        return this.lastTurn
+    }
+
+    private accepted(refusals: number): void {
+        this.gapMs = refusals > 0 ? Math.min(this.gapMs * GAP_GROWTH + GAP_STEP_MS, WAIT_MAX_MS) : this.gapMs * GAP_DECAY
+        this.pauseMs = 0
+        this.measured.mails++
+    }
+
+    private measure(): void {
+        const { measured } = this
+        const now = performance.now()
+        const busyMs = this.underWay > 0 ? now - measured.at : 0
+        const weight = Math.exp(-busyMs / MEMORY_MS)
+        measured.mails *= weight
+        measured.busyMs = measured.busyMs * weight + busyMs
+        measured.at = now
+    }
+}
