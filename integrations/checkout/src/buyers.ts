@@ -23,16 +23,18 @@ export interface Link {
 export const LINK_MINUTES = 60
 const MAILS_PER_ADDRESS = 5
 
+type Purpose = "link" | "cookie" | "form" | "order"
+
 function signature(secret: string, purpose: string, text: string): string {
     return createHmac("sha256", secret).update(`holdfast-checkout ${purpose} ${text}`).digest("base64url").slice(0, 32)
 }
 
 /** Links and cookies are signed, so a copy of the database signs nobody in. */
-export function seal(service: Service, purpose: "link" | "cookie", text: string): string {
+export function seal(service: Service, purpose: Purpose, text: string): string {
     return `${text}.${signature(service.config.holdfast.user_secret_file.newest, purpose, text)}`
 }
 
-export function unseal(service: Service, purpose: "link" | "cookie", sealed: string): string | undefined {
+export function unseal(service: Service, purpose: Purpose, sealed: string): string | undefined {
     const [, text, given] = /^([\w:-]+)\.([\w-]{32})$/.exec(sealed) ?? []
     return text && given && service.config.holdfast.user_secret_file.all.some(
         secret => timingSafeEqual(Buffer.from(signature(secret, purpose, text)), Buffer.from(given))) ? text : undefined

@@ -1,17 +1,15 @@
 // Headless Chromium from PATH, with a record of all that a page complains about.
 import assert from "node:assert/strict"
 import { existsSync, readFileSync } from "node:fs"
+import { createRequire } from "node:module"
 import path from "node:path"
-import { fileURLToPath } from "node:url"
 import { PATIENCE_MS } from "@holdfast/fixture"
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core"
 
 const FLAGS = ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
     "--disable-component-update", "--disable-sync", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 
-/** The places of tests/support/axe.py. */
-export const AXE = [fileURLToPath(new URL("../../../../../../shared/axe/axe.min.js", import.meta.url)),
-    "/usr/local/lib/holdfast-tests/node_modules/axe-core/axe.min.js"].find(file => existsSync(file))
+export const AXE = createRequire(import.meta.url).resolve("axe-core/axe.min.js")
 
 export function launch(): Promise<Browser> {
     const executablePath = (process.env.PATH ?? "").split(path.delimiter).map(folder => path.join(folder, "chromium"))

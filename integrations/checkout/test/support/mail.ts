@@ -19,6 +19,22 @@ export interface Mail {
 /** 451 asks the sender to try again later, and 550 refuses for good. */
 export type Refusal = 451 | 550
 
+/** A provider's limit on mails. Providers differ in how they count, when they refuse, and with which reply. */
+export interface Throttle {
+    perSecond: number
+    /** With it, the quota is renewed all at once after each window. Otherwise it refills steadily, up to a second's worth. */
+    windowMs?: number
+    /** The command that is refused; by default DATA, after the whole mail. */
+    at?: "MAIL" | "RCPT" | "DATA"
+    /** A reply with the code 421 also closes the connection. */
+    reply?: string
+}
+
+/** The error with which a hook makes the server send this reply. */
+export function smtpReply(reply: string): Error {
+    return Object.assign(new Error(reply.slice(4)), { responseCode: Number(reply.slice(0, 3)) })
+}
+
 /** The token of the sign-in link in a mail. */
 export function tokenIn({ text }: Mail): string {
     const token = /\/link\?token=(\S+)/.exec(text)?.[1]
@@ -37,13 +53,18 @@ export class MailServer {
     onRecipient: (address: string) => void | Promise<void> = () => undefined
     /** Mails that have arrived in full and are not in the inbox yet. */
     parsing = 0
+    throttle: Throttle | undefined
+    /** The number of attempts that the throttle has refused. */
+    throttled = 0
+    private readonly quota = { used: 0, at: 0 }
     private readonly byAddress = new Map<string, Mail[]>()
     private readonly arrivals = new EventEmitter().setMaxListeners(0)
     private readonly refusals = new Set<{ code: Refusal, address: string | undefined }>()
     private readonly server = new SMTPServer({
         disabledCommands: ["STARTTLS", "AUTH"], disableReverseLookup: true, closeTimeout: 1,
-        onRcptTo: ({ address }, _session, done) =>
-            void Promise.resolve().then(() => this.onRecipient(address)).then(() => done(this.refusalOf(address)), done),
+        onMailFrom: (_address, _session, done) => done(this.overLimit("MAIL")),
+        onRcptTo: ({ address }, _session, done) => void Promise.resolve().then(() => this.onRecipient(address))
+            .then(() => done(this.refusalOf(address) ?? this.overLimit("RCPT")), done),
         onData: (stream, session, done) => this.receive(stream, session, done),
     }).on("error", () => undefined) // a sender that is killed resets its connection
 
@@ -84,15 +105,34 @@ export class MailServer {
         const refusal = [...this.refusals].find(refusal => (refusal.address ?? address) === address)
         if (!refusal) return undefined
         this.refused.push(address)
-        const message = refusal.code === 451 ? "Try again later" : "No such user"
-        return Object.assign(new Error(message), { responseCode: refusal.code })
+        return smtpReply(refusal.code === 451 ? "451 Try again later" : "550 No such user")
+    }
+
+    private overLimit(command: Throttle["at"]): Error | undefined {
+        if (!this.throttle) return undefined
+        const { perSecond, windowMs, at = "DATA", reply = "454 Throttling failure: Maximum sending rate exceeded" } = this.throttle
+        if (command !== at) return undefined
+        const { quota } = this, now = performance.now()
+        if (now - quota.at >= (windowMs ?? 0)) {
+            quota.used = Math.max(0, quota.used - (now - quota.at) * perSecond / 1000)
+            quota.at = now
+        }
+        if (quota.used + 1 > perSecond * (windowMs ?? 1000) / 1000) {
+            this.throttled++
+            return smtpReply(reply)
+        }
+        quota.used++
     }
 
     /** The stream ends only with the final dot. From then on the mail counts, whether or not the sender is still there. */
-    private receive(stream: SMTPServerDataStream, session: SMTPServerSession, done: () => void): void {
+    private receive(stream: SMTPServerDataStream, session: SMTPServerSession, done: (error?: Error) => void): void {
         const to = session.envelope.rcptTo.map(({ address }) => address), chunks: Buffer[] = []
         stream.on("data", (chunk: Buffer) => chunks.push(chunk))
-        stream.on("end", () => void this.record(to, Buffer.concat(chunks)).then(done, done))
+        stream.on("end", () => {
+            const refusal = this.overLimit("DATA")
+            if (refusal) return done(refusal)
+            this.record(to, Buffer.concat(chunks)).then(() => done(), done)
+        })
     }
 
     private async record(to: string[], source: Buffer): Promise<void> {

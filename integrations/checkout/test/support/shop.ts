@@ -172,7 +172,9 @@ export class Shop {
                 checkout_secret_file: cluster.secretFile("checkout"), webhook_secret_file: "holdfast-webhook",
                 payment_secret_file: cluster.secretFile("payment-webhook"),
             },
-            stripe: { key_file: "stripe-key", webhook_secret_file: "stripe-webhook", api_url: this.stripe.url },
+            stripe: {
+                key_file: "stripe-key", webhook_secret_file: "stripe-webhook", api_url: this.stripe.url, requests_per_second: 1000,
+            },
             mail: { smtp_url: this.mail.url, from: "Halden <shop@shop.example>", staff: STAFF },
             sign_in: { mails_per_client: 1_000_000 }, // all buyers come from loopback
         }, changes)))
@@ -238,7 +240,12 @@ export class Shop {
 
     /** Clicks "Pay", and returns the session at which the buyer arrives. */
     async startPayment(buyer: Buyer): Promise<Checkout> {
-        const location = await locationOf(await this.fetch(await this.payLink(buyer)))
+        const link = await this.payLink(buyer)
+        const location = await until("the end of the waiting page", async () => {
+            const response = await this.fetch(link)
+            if (response.status !== 202) return locationOf(response)
+            await response.text()
+        })
         assert.ok(location.startsWith(this.stripe.url), `the buyer was sent to ${location}`)
         return this.stripe.sessions.get(path.basename(location))
     }
