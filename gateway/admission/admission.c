@@ -98,7 +98,7 @@ static uint64_t subject_of(const struct limit *l, const struct admission_ticket 
 {
     switch (l->subject) {
     case LIMIT_ADDRESS:
-        return t->caller == 0 || l->with_token ? t->address : 0;
+        return (t->caller == 0 || l->with_token) && !t->is_event ? t->address : 0;
     case LIMIT_USER:
         return t->is_user ? t->caller : 0;
     case LIMIT_KEY:
@@ -259,6 +259,9 @@ static uint64_t share_of(const struct admission *a, const struct admission_ticke
     uint64_t free = a->places > a->count ? a->places - a->count : 0;
     if (t->class == CLASS_SERVICE) {
         return free;
+    }
+    if (t->class == CLASS_FORWARD && free > a->forward_places) {
+        free = a->forward_places;
     }
     uint64_t taken = a->class_count[t->class];
     bool is_key = t->caller != 0 && !t->is_user;

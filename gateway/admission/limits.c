@@ -8,7 +8,8 @@
 
 #define RATE_MAX 1000000000u /* a second */
 
-static const char *const class_names[CLASSES] = {"orders", "reads", "waits", "files", "service"};
+static const char *const class_names[CLASSES] = {"orders",  "reads", "waits",
+                                                 "forward", "files", "service"};
 static const char *const subject_names[] = {"address", "user", "key", "all"};
 
 const char *request_class_name(enum request_class c)
@@ -66,6 +67,8 @@ static bool parse_object(struct limit *l, struct str word, struct str *rest,
     l->classes = 1u << CLASS_ORDERS | 1u << CLASS_READS | 1u << CLASS_WAITS;
     l->route = -1;
     if (str_equal(word, STR_LITERAL("any"))) {
+        /* A limit that all share would let forwarded requests crowd out orders. */
+        l->classes |= l->subject == LIMIT_ADDRESS ? 1u << CLASS_FORWARD : 0;
         return true;
     }
     for (unsigned c = 0; c < CLASS_FILES; c++) {
@@ -156,8 +159,9 @@ bool limit_parse(struct limit *l, const char *text, limit_find_route find_route,
         if (!parse_subject(l, who)) {
             wrong = "it must begin with address, user, key or all";
         } else if (!parse_object(l, what, &rest, find_route)) {
-            wrong = "the second word must be orders, reads, waits, any, or a route such as "
-                    "POST /v1/orders";
+            wrong =
+                "the second word must be orders, reads, waits, forward, any, or a route such as "
+                "POST /v1/orders";
         } else {
             wrong = parse_amounts(l, rest);
         }

@@ -8,7 +8,7 @@
  *
  * WHO: each `address`, each `user` (of a user token), each `key` (API key), or `all` together. WHAT: a
  * route as docs/reference/http-api.md writes it, `orders` (all that changes something), `reads`, `waits`, or `any`
- * of these. Probes and the administration listener have no limits.
+ * of these; or `forward`, which counts in `any` only for an address. Probes and the administration listener have no limits.
  *
  * Thousands of people can share an address. So its reads, its waits and `any` are those without a token, and
  * static files are none of them. Where only callers with a token can do what is limited, the address counts all. */
@@ -28,9 +28,10 @@
 
 /* What a request does, as far as others notice. */
 enum request_class {
-    CLASS_ORDERS, /* changes something */
-    CLASS_READS,  /* is answered as soon as a node has answered */
-    CLASS_WAITS,  /* stays until something happens */
+    CLASS_ORDERS,  /* changes something */
+    CLASS_READS,   /* is answered as soon as a node has answered */
+    CLASS_WAITS,   /* stays until something happens */
+    CLASS_FORWARD, /* is passed to another service */
     CLASS_FILES, /* gets what is the same for everybody, without a node: only limits that name its route count it */
     CLASS_SERVICE, /* probes and administration */
     CLASSES,

@@ -30,6 +30,7 @@
 
 struct command;
 struct exchange;
+struct forward_call;
 struct rendering;
 struct route;
 struct sale_edit;
@@ -109,6 +110,7 @@ struct exchange {
     /* on its way to the answer */
     uint64_t deadline_ms; /* by then the cluster must have answered */
     struct wait wait;
+    struct forward_call *forward_call; /* or NULL */
     struct order_request_slot
         *tracked;          /* the command's outcome is kept for whoever asks; or NULL */
     unsigned claims_tries; /* how often the cluster has asked for claims: claims.h */
@@ -147,6 +149,12 @@ struct exchange {
 static inline struct exchange *exchange_of(struct http_exchange *http)
 {
     return container_of(http, struct exchange, http);
+}
+
+/* Whether the request is for the service of forward.h. It then has no route. */
+static inline bool exchange_is_forwarded(const struct exchange *x)
+{
+    return x->ticket.class == CLASS_FORWARD;
 }
 
 static inline void exchange_hold(struct exchange *x, unsigned holder)

@@ -6,6 +6,8 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#include "gateway/api/forward/forward_call.h"
+#include "gateway/api/forward/forward_page.h"
 #include "gateway/api/monitor/access_log.h"
 #include "gateway/api/monitor/metrics.h"
 #include "gateway/api/monitor/order_history.h"
@@ -57,6 +59,9 @@ static void abandoned(struct http_exchange *http)
         client_call_cancel(x->gateway->client, &x->read.call);
         exchange_release(x, HELD_BY_CALL);
     }
+    if (x->forward_call != NULL) {
+        forward_call_close(x);
+    }
     if (x->wait.list != NULL) {
         wait_cancel(x);
     }
@@ -101,6 +106,10 @@ static void message_complete(struct http_exchange *http)
         redirect_respond(x);
         return;
     }
+    if (exchange_is_forwarded(x)) {
+        forward_run(x);
+        return;
+    }
     trace_begin(x);
     route_run(x);
     /* The tree of a refused body can be many times its size, and the answer may stay unread. */
@@ -135,6 +144,10 @@ static enum problem problem_of_status(int status)
 static void refuse(struct http_exchange *http, int status, const char *header, const char *why)
 {
     char field[64];
+    if (status == 503 && exchange_is_forwarded(exchange_of(http))) {
+        forward_page_send(exchange_of(http), status);
+        return;
+    }
     if (status == 503) {
         problem_send_retry(exchange_of(http), PROBLEM_QUEUE_FULL, why, PROBLEM_RETRY_MS);
         return;
@@ -180,6 +193,7 @@ static const struct http_callbacks callbacks = {
     .closed = closed,
     .sends_proxy_header = sends_proxy_header,
     .admits_plain = admits_plain,
+    .part_sent = forward_call_part_sent,
     .stream_opened = sale_events_opened,
     .stream_ready = sale_events_ready,
     .stream_closed = sale_events_closed,

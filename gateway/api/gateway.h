@@ -5,6 +5,7 @@
 #include "base/histogram.h"
 #include "gateway/admission/admission.h"
 #include "gateway/admission/forwarded.h"
+#include "gateway/api/forward/forward.h"
 #include "gateway/api/request/cors.h"
 #include "gateway/api/sales/checkout.h"
 #include "gateway/api/sales/pace.h"
@@ -84,6 +85,7 @@ struct gateway {
     const char *acme_dir;            /* NULL: the redirect listener serves no challenges */
     char hsts[32];                   /* the value of Strict-Transport-Security; empty: none */
 
+    struct forward forward;
     struct waits waits;
     struct log_watch log_watch;
     struct waiters index_reads; /* reads with ?min_index; waking them ends their wait */
@@ -101,7 +103,7 @@ struct gateway {
     uint64_t request_id_next;
 
     struct board *board; /* set by the owner of several workers; otherwise gateway_start makes it */
-    struct route_stats *stats; /* by route, one more for what met none */
+    struct route_stats *stats; /* by route_number, then ROUTE_NUMBER_FORWARD */
     uint64_t idempotency_replays, orders[RESULT_MAX + 1];
     uint64_t refused_early;              /* of these: early_refusal.h */
     uint64_t payments[PAYMENT_OUTCOMES]; /* reports, by enum payment_outcome */

@@ -20,6 +20,13 @@
 #define OPENING_SPREAD_MS 1000
 #define REFUSED_AGAIN_MS  5000 /* units come back, and pauses end */
 
+static void put_hsts(struct exchange *x)
+{
+    if (x->http.encrypted && x->gateway->hsts[0] != '\0') {
+        response_field(x, "Strict-Transport-Security", str_from(x->gateway->hsts));
+    }
+}
+
 /* What each answer of the API says in its head. */
 static void write_common_fields(struct exchange *x)
 {
@@ -29,9 +36,7 @@ static void write_common_fields(struct exchange *x)
     out_literal(h, "\r\nHoldfast-Log-Index: ");
     out_u64(h, x->log_index != 0 ? x->log_index : client_shown_index(x->gateway->client));
     out_literal(h, "\r\nX-Content-Type-Options: nosniff\r\n");
-    if (x->http.encrypted && x->gateway->hsts[0] != '\0') {
-        response_field(x, "Strict-Transport-Security", str_from(x->gateway->hsts));
-    }
+    put_hsts(x);
     request_id_put_trace(x);
     cors_write_fields(x);
     if (x->replayed) {
@@ -60,7 +65,8 @@ static void put_limit(struct exchange *x)
 /* By route and status, with the duration from the first byte read. */
 static void count_answer(const struct exchange *x)
 {
-    struct route_stats *s = &x->gateway->stats[route_number(x->route)];
+    size_t number = exchange_is_forwarded(x) ? ROUTE_NUMBER_FORWARD : route_number(x->route);
+    struct route_stats *s = &x->gateway->stats[number];
     histogram_add(&s->duration_ns, uv_hrtime() - x->http.started_ns);
     s->codes[x->http.status_place]++;
     size_t size = x->http.head.size + x->http.fields.size + x->http.body.size;
@@ -80,6 +86,17 @@ void response_send(struct exchange *x, int status)
     count_answer(x);
     change_log_answer(x, status);
     access_log_answer(g->access_log, x, status);
+    http_answer_end(&x->http);
+}
+
+void response_send_forwarded(struct exchange *x, int status)
+{
+    request_id_settle(x);
+    response_field(x, "X-Request-Id", (struct str){x->request_id, x->request_id_size});
+    put_hsts(x);
+    http_answer_begin(&x->http, status, STR_LITERAL(""));
+    count_answer(x);
+    access_log_answer(x->gateway->access_log, x, status);
     http_answer_end(&x->http);
 }
 

@@ -6,6 +6,8 @@
 
 /* Sends with what is in x->http.body. content_type NULL: application/json. */
 void response_send(struct exchange *x, int status);
+/* The same without the API's fields, such as those of CORS. Content-Type is among x->http.fields. */
+void response_send_forwarded(struct exchange *x, int status);
 /* The same for server-sent events. */
 void response_send_events(struct exchange *x);
 

@@ -149,6 +149,8 @@ void connection_feed_held(struct connection *c);
 void connection_write_began(struct connection *c);
 /* Chooses the time limit that applies now, and charges the budget for what waits. */
 void connection_choose_wait(struct connection *c);
+/* A part of x's response has left, and the owner may supply the next: http_parts.h. */
+void connection_part_sent(struct http_exchange *x);
 /* The connection releases an exchange: its answer is written, or never will be. */
 void connection_release(struct http_exchange *x, bool written);
 

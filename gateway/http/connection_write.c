@@ -112,7 +112,7 @@ static unsigned gather(struct connection *c, uv_buf_t *buffers, size_t *total)
             }
             skip -= parts[i]->size < skip ? parts[i]->size : skip;
         }
-        if (x->stream != NULL) {
+        if (x->stream != NULL || x->has_more) {
             break; /* an answer behind it would become a part of it */
         }
     }
@@ -129,6 +129,10 @@ static bool advance(struct connection *c, size_t size)
         size_t left = x->head.size + x->body.size - x->written;
         if (size < left) {
             x->written += size;
+            return false;
+        }
+        if (x->has_more) {
+            connection_part_sent(x);
             return false;
         }
         size -= left;
@@ -161,7 +165,7 @@ static size_t detachable_size(const struct connection *c)
 {
     size_t size = 0;
     for (const struct http_exchange *x = c->first;
-         x != NULL && x->answered && !x->close && x->stream == NULL; x = x->next) {
+         x != NULL && x->answered && !x->close && x->stream == NULL && !x->has_more; x = x->next) {
         size_t left = x->head.size + x->body.size - x->written;
         if (size + left > UNREAD_SIZE_MAX) {
             break;
@@ -321,7 +325,7 @@ static size_t encrypt_answers(struct connection *c, struct out *wire)
     for (const struct http_exchange *x = c->first; x != NULL && x->answered; x = x->next) {
         record_add(&r, &x->head, x->written);
         record_add(&r, &x->body, x->written > x->head.size ? x->written - x->head.size : 0);
-        if (x->close || x->stream != NULL || r.total == UNREAD_SIZE_MAX) {
+        if (x->close || x->stream != NULL || x->has_more || r.total == UNREAD_SIZE_MAX) {
             break;
         }
     }

@@ -242,7 +242,7 @@ static int stream_closed_cb(nghttp2_session *nghttp2, int32_t id, uint32_t error
 
 /* ---- time limits ---- */
 
-static void stream_reset(struct http2_stream *s, uint32_t error)
+void http2_stream_reset(struct http2_stream *s, uint32_t error)
 {
     CHECK(nghttp2_submit_rst_stream(s->session->nghttp2, NGHTTP2_FLAG_NONE, s->id, error) == 0);
     http2_stream_clear(s);
@@ -267,12 +267,12 @@ static void end_slow_streams(struct http2 *h, uint64_t now_ms)
         http2_request_refuse(s, 408, NULL, HTTP_BODY_TOO_LATE);
     }
     while ((s = h->streams[STAGE_DONE].first) != NULL && now_ms >= s->deadline_ms) {
-        stream_reset(s, NGHTTP2_NO_ERROR);
+        http2_stream_reset(s, NGHTTP2_NO_ERROR);
     }
     for (s = h->streams[STAGE_SENDING].first; s != NULL; s = next) {
         next = s->next;
         if (is_unread(s, now_ms)) {
-            stream_reset(s, NGHTTP2_CANCEL);
+            http2_stream_reset(s, NGHTTP2_CANCEL);
         }
     }
 }

@@ -44,6 +44,11 @@ static void content_sent(struct http2_stream *s)
     http2_free(h, s->content);
     s->content = NULL;
     s->content_size = s->content_sent = 0;
+    if (s->exchange != NULL) {
+        http2_stream_move(s, STAGE_RUNNING);
+        connection_part_sent(s->exchange);
+        return;
+    }
     if (s->events.owner == NULL) {
         http2_stream_finish(s);
         return;
@@ -66,11 +71,11 @@ static ssize_t measure_content_cb(nghttp2_session *nghttp2, int32_t id, uint8_t 
     (void)id;
     (void)buffer;
     (void)session;
-    if (s->stage == STAGE_LISTENING) {
+    if (s->stage == STAGE_LISTENING || (s->exchange != NULL && left == 0)) {
         return NGHTTP2_ERR_DEFERRED;
     }
     *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
-    if (left <= size_max && s->events.owner == NULL) {
+    if (left <= size_max && s->events.owner == NULL && s->exchange == NULL) {
         *flags |= NGHTTP2_DATA_FLAG_EOF;
     }
     return (ssize_t)(left < size_max ? left : size_max);
@@ -162,18 +167,37 @@ void http2_answered(struct http2_stream *s)
     http2_stream_move(s, STAGE_ANSWERED);
 }
 
+/* A part after the first: http_parts.h. */
+static void submit_part(struct http2_stream *s, struct str part)
+{
+    if (part.len > 0) {
+        set_content(s, part, STR_LITERAL(""));
+    } else {
+        http2_stream_finish(s);
+    }
+    (void)nghttp2_session_resume_data(s->session->nghttp2, s->id);
+}
+
 void http2_response_submit_answered(struct http2 *h)
 {
     struct connection *c = h->connection;
     struct http2_stream *s;
     while ((s = h->streams[STAGE_ANSWERED].first) != NULL) {
         struct http_exchange *x = s->exchange;
-        s->exchange = NULL;
+        struct str body = {x->body.data, (uint32_t)x->body.size};
         s->events.owner = x->stream;
         x->stream = NULL;
-        http2_response_submit(s, (struct str){x->head.data, (uint32_t)x->head.size},
-                              (struct str){x->body.data, (uint32_t)x->body.size});
+        if (x->head.size > 0) {
+            http2_response_submit(s, (struct str){x->head.data, (uint32_t)x->head.size}, body);
+        } else {
+            submit_part(s, body);
+        }
         c->answers_size -= x->answer_size;
+        x->answer_size = 0;
+        if (x->has_more) {
+            continue;
+        }
+        s->exchange = NULL;
         connection_release(x, true);
         if (s->events.owner != NULL) {
             c->server->callbacks->stream_opened(&s->events, s->events.owner);

@@ -9,8 +9,9 @@
 
 #define HTTP2_FRAME_HEADER_SIZE 9
 
-/* A stream passes through these in order, and may skip some. Only an event stream goes back, from
- * STAGE_LISTENING to STAGE_SENDING. Up to STAGE_ANSWERED, it has an exchange. */
+/* A stream passes through these in order, and may skip some. An event stream goes back from
+ * STAGE_LISTENING to STAGE_SENDING, and a response in parts from STAGE_SENDING to STAGE_RUNNING.
+ * Up to its last STAGE_ANSWERED, a stream has an exchange. */
 enum http2_stage {
     STAGE_HEAD,      /* its header block is arriving */
     STAGE_BODY,      /* its body is arriving */
@@ -96,6 +97,8 @@ void http2_stream_move(struct http2_stream *s, enum http2_stage stage);
 void http2_stream_clear(struct http2_stream *s);
 /* Moves the stream to STAGE_DONE. */
 void http2_stream_finish(struct http2_stream *s);
+/* Ends the stream with RST_STREAM, and abandons its exchange. */
+void http2_stream_reset(struct http2_stream *s, uint32_t error);
 /* The next flush sends what nghttp2 has queued. */
 void http2_want_flush(struct http2 *h);
 

@@ -89,6 +89,10 @@ const struct http_status http_statuses[] = {
     {201, "Created"},
     {202, "Accepted"},
     {204, "No Content"},
+    {206, "Partial Content"},
+    {300, "Multiple Choices"},
+    {302, "Found"},
+    {303, "See Other"},
     {304, "Not Modified"},
     {308, "Permanent Redirect"},
     {400, "Bad Request"},
@@ -99,6 +103,7 @@ const struct http_status http_statuses[] = {
     {406, "Not Acceptable"},
     {408, "Request Timeout"},
     {409, "Conflict"},
+    {410, "Gone"},
     {412, "Precondition Failed"},
     {413, "Content Too Large"},
     {414, "URI Too Long"},
@@ -110,6 +115,7 @@ const struct http_status http_statuses[] = {
     {431, "Request Header Fields Too Large"},
     {500, "Internal Server Error"},
     {501, "Not Implemented"},
+    {502, "Bad Gateway"},
     {503, "Service Unavailable"},
     {504, "Gateway Timeout"},
     {505, "HTTP Version Not Supported"},
@@ -138,7 +144,10 @@ void http_answer_begin(struct http_exchange *x, int status, struct str content_t
     struct out *h = &x->head;
     x->status = status;
     x->status_place = http_status_place(status);
-    CHECK(x->status_place < http_statuses_count);
+    if (x->status_place == http_statuses_count) {
+        x->status_place = http_status_place(status / 100 * 100);
+        CHECK(x->status_place < http_statuses_count);
+    }
     x->close = x->close || !x->request.keep_alive || x->stream != NULL ||
                (x->connection != NULL && connection_ends_with(x->connection, x));
     x->head_only = http_request_is_head(&x->request);
@@ -151,7 +160,7 @@ void http_answer_begin(struct http_exchange *x, int status, struct str content_t
     if (!status_has_body(status)) {
         return;
     }
-    if (x->body.size > 0) {
+    if (x->body.size > 0 && content_type.len > 0) {
         out_literal(h, "Content-Type: ");
         out_str(h, content_type);
         out_literal(h, "\r\n");

@@ -50,7 +50,8 @@ struct http_exchange {
     bool answered;       /* head and body are complete: they leave when it is their turn */
     bool close;          /* an HTTP/1.1 connection ends after this answer */
     bool head_only;      /* the body is measured, not sent */
-    bool endless; /* set by the owner for a HEAD: GET would get a stream, which has no length */
+    bool endless;        /* set by the owner: the size of `body` is not the Content-Length */
+    bool has_more;       /* set by the owner: further parts follow (http_parts.h) */
     struct out head, fields, body;
     size_t written; /* bytes of head and body already handed over */
     void *stream;   /* set by the owner: the answer has no end (http_stream.h) */
@@ -74,13 +75,13 @@ void http_exchange_pool_close(struct http_server *s);
 
 /* ---- answering: each exchange once ---- */
 
-/* Begins the head: status line, Date, and for the body in x->body its type and length. Whatever the
+/* Begins the head: status line, Date, and for the body in x->body its type, if given, and length. Whatever the
  * owner then appends to x->head is part of the head. */
 void http_answer_begin(struct http_exchange *x, int status, struct str content_type);
 /* Adds x->fields, ends the head, and hands head and body to the connection. */
 void http_answer_end(struct http_exchange *x);
 
-/* Every status that is ever answered. */
+/* Any other status from 200 to 599 is counted and named as the first of its class. */
 struct http_status {
     int code;
     const char *reason; /* "Created" */

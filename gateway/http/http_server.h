@@ -65,6 +65,8 @@ struct http_callbacks {
     void (*refuse)(struct http_exchange *x, int status, const char *header, const char *why);
     void (*abandoned)(struct http_exchange *x);
     void (*end)(struct http_exchange *x);
+    /* See http_parts.h. It must not respond. NULL if x->has_more is never set. */
+    void (*part_sent)(struct http_exchange *x);
     /* Of answers without an end: http_stream.h. NULL if x->stream is never set. */
     void (*stream_opened)(struct http_stream *opened, void *stream);
     void (*stream_ready)(void *stream);
@@ -128,6 +130,7 @@ struct http_server {
     uint64_t bytes_in, bytes_out;                               /* without TLS's own */
     uint64_t handshakes_done[2];                                /* full and resumed ones */
     uint64_t buffered_size;                                     /* now, of limits.buffers_max */
+    uint64_t bodies_size;  /* the part of buffered_size that running requests have */
     uint64_t buffers_shed; /* requests refused and connections closed for that limit */
     uint64_t loop_lag_ns;  /* how late the last tick was */
 
@@ -142,7 +145,6 @@ struct http_server {
     struct connection *connections, *dirty;
     size_t dirty_count;
     size_t unflushed_size; /* memory of the exchanges answered since the last flush */
-    uint64_t bodies_size;  /* the part of buffered_size that running requests have */
     struct connection *readable, *readable_last; /* in the order in which they became so */
     struct peers *peers;
     struct wait_list waits[WAIT_KINDS];

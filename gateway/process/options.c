@@ -73,6 +73,9 @@ static const struct option table[] = {
      "URL at which visitors of the hosted sale page sign in, such as "
      "https://shop.example/sign-in?sale={sale}",
      0, 0, true},
+    {"forward", 0, OPTION_TEXT, &given.forward, NULL, "RULE",
+     "pass the requests under a path to another service, such as \"/shop/ http://127.0.0.1:8071\"",
+     0, 0, true},
     {"picture-hosts", 0, OPTION_LIST, &given.picture_hosts, NULL, "ORIGIN",
      "origin from which the sale page may load pictures, such as https://cdn.shop.example; "
      "repeatable",

@@ -14,7 +14,7 @@ struct given {
     const char *client_address, *access_log_format, *trace_file;
     uint64_t trace_one_in;
     const char *listen, *listen_admin, *listen_monitoring, *log_level, *log_format;
-    const char *words_dir, *time_zone, *sign_in_url;
+    const char *words_dir, *time_zone, *sign_in_url, *forward;
     const char *tls_cert_file, *tls_key_file, *listen_redirect, *acme_dir;
     bool http2;
     uint64_t hsts_ms;

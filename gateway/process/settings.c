@@ -34,6 +34,7 @@ struct settings {
     struct secrets secrets;
     struct tls_server *tls;
     struct pages *pages;
+    struct forward_rule forward;
     bool has_hsts;
 };
 
@@ -229,6 +230,9 @@ static const char *read_settings(struct settings *s)
     if (s->pages == NULL) {
         return "words-dir, picture-hosts or sign-in-url";
     }
+    if (forward_parse_rule(&s->forward, given.forward) != 0) {
+        return "forward";
+    }
     if (set_admission(NULL) != 0) {
         return "a limit";
     }
@@ -344,6 +348,7 @@ void settings_use_jwks(struct gateway *g)
 int settings_use(struct gateway *g)
 {
     CHECK(set_admission(g) == 0 && set_origins(g) == 0);
+    g->forward.rule = held.forward;
     g->hsts[0] = '\0';
     if (held.has_hsts) {
         snprintf(g->hsts, sizeof g->hsts, "max-age=%llu", (unsigned long long)given.hsts_ms / 1000);

@@ -13,7 +13,17 @@
  * quarter of a second. */
 #define BUFFERS_DEFAULT_MIN (32u << 20)
 
-static uint64_t connections_per_process_max = UINT64_MAX; /* by the limit of open files */
+/* A service that hangs holds at most this part of the requests and of the connections. */
+#define FORWARDS_PART 4
+
+/* By the limit of open files. */
+static uint64_t connections_per_process_max = UINT64_MAX;
+static uint64_t forwards_per_process_max = UINT64_MAX;
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
 
 unsigned shares_count_workers(void)
 {
@@ -37,29 +47,41 @@ struct share shares_get(unsigned worker, unsigned workers)
     uint64_t connections = shares_divide(given.http.connections_max, 1, worker, workers);
     bool is_default = !option_is_given(&gateway_options, &given.http.buffers_max);
     uint64_t buffers_least = is_default ? BUFFERS_DEFAULT_MIN : BUFFERS_SIZE_MIN;
+    uint64_t requests = shares_divide(given.requests_max, 1, worker, workers);
+    uint64_t forwards = (smaller(connections, requests) + FORWARDS_PART - 1) / FORWARDS_PART;
     return (struct share){
-        .connections =
-            connections < connections_per_process_max ? connections : connections_per_process_max,
-        .requests = shares_divide(given.requests_max, 1, worker, workers),
+        .connections = smaller(connections, connections_per_process_max),
+        .requests = requests,
+        .forwards = smaller(forwards, forwards_per_process_max),
         .buffers_size = shares_divide(given.http.buffers_max, buffers_least, worker, workers),
         .commands = shares_divide(given.queue_max, 1, worker, workers),
     };
 }
 
-/* Each connection is a file: takes as many as a process may have. With fewer, connections-max is lower, too:
+/* Each connection and each forwarded request is a file: takes as many as a process may have. With fewer, connections-max is lower, too:
  * else new connections would be dropped instead of taking an idle one's place. */
 static void raise_files_limit(unsigned workers)
 {
     struct rlimit limit;
     uint64_t others = HTTP_RESERVE_MAX + FILES_OF_OWN;
-    uint64_t needed = shares_get(0, workers).connections + others;
+    struct share share = shares_get(0, workers);
+    uint64_t needed = share.connections + share.forwards + others;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) {
         return;
     }
     struct rlimit raised = {.rlim_cur = needed < limit.rlim_max ? needed : limit.rlim_max,
                             .rlim_max = limit.rlim_max};
     uint64_t files = setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : limit.rlim_cur;
-    if (files < needed) {
+    if (files >= needed) {
+        return;
+    }
+    if (given.forward != NULL) {
+        forwards_per_process_max = smaller(share.forwards, files / FORWARDS_PART);
+        others += forwards_per_process_max;
+    } else { /* a reload may add the option */
+        forwards_per_process_max = FILES_OF_OWN / FORWARDS_PART;
+    }
+    if (files < share.connections + others) {
         connections_per_process_max = files > others ? files - others : 1;
         log_warn("the open file limit allows fewer connections than connections-max: "
                  "connections=%llu files=%llu",

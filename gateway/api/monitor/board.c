@@ -26,7 +26,7 @@ static size_t board_size(unsigned workers)
 
 static size_t stats_size(void)
 {
-    return (routes_count + 1) * sizeof(struct route_stats);
+    return (ROUTE_NUMBER_FORWARD + 1) * sizeof(struct route_stats);
 }
 
 struct board *board_create(unsigned workers, struct gateway *only)

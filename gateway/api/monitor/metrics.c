@@ -31,7 +31,9 @@ void metrics_close(struct gateway *g)
 
 static void route_label(size_t i, char *out, size_t size)
 {
-    if (i == routes_count) {
+    if (i == ROUTE_NUMBER_FORWARD) {
+        snprintf(out, size, "route=\"forward\"");
+    } else if (i == routes_count) {
         snprintf(out, size, "route=\"none\"");
     } else {
         snprintf(out, size, "route=\"%s %s\"",
@@ -47,7 +49,7 @@ static void write_routes(const struct board *b, struct text *t)
     metrics_family(t, "holdfast_http_requests_total", "counter", "Responses by route and status.");
     metrics_family(&durations, "holdfast_http_request_duration_seconds", "histogram",
                    "Time from the first byte of a request until its response is ready.");
-    for (size_t i = 0; i <= routes_count; i++) {
+    for (size_t i = 0; i <= ROUTE_NUMBER_FORWARD; i++) {
         board_sum_route(b, i, &sum);
         route_label(i, route, sizeof route);
         for (size_t c = 0; c < http_statuses_count; c++) {

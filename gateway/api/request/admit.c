@@ -80,6 +80,16 @@ bool admit_request(struct exchange *x)
     return v == ADMISSION_GRANTED || route_refuse(x, problem_of(v), NULL, NULL);
 }
 
+void admit_forwarded(struct exchange *x, bool is_event)
+{
+    x->ticket.class = CLASS_FORWARD;
+    x->ticket.route = (int)ROUTE_NUMBER_FORWARD;
+    x->ticket.is_event = is_event;
+    identify(x);
+    x->refusal = problem_of(
+        admission_enter(&x->gateway->admission, &x->ticket, STR_LITERAL(""), x->http.started_ns));
+}
+
 void admit_answer_refusal(struct exchange *x)
 {
     const struct admission_ticket *t = &x->ticket;

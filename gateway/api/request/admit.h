@@ -6,6 +6,8 @@
 
 /* The head is read, and nothing is wrong with it. Returns false after setting x->refusal. */
 bool admit_request(struct exchange *x);
+/* The same for a request that is to be forwarded. It sets x->refusal if it refuses. */
+void admit_forwarded(struct exchange *x, bool is_event);
 /* The body has named the sale. Returns false after answering. */
 bool admit_sale(struct exchange *x, struct str sale);
 

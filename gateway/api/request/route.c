@@ -123,6 +123,15 @@ static size_t answer_size(const struct exchange *x)
     return usual > least ? usual : least;
 }
 
+static void check_forwarded(struct exchange *x, struct str path)
+{
+    struct http_request *r = &x->http.request;
+    /* The service gets the path and the query, also of an absolute URL. */
+    r->target = (struct str){path.ptr, (uint32_t)(r->target.ptr + r->target.len - path.ptr)};
+    r->body_limit = FORWARD_BODY_SIZE_MAX;
+    admit_forwarded(x, forward_is_event(&x->gateway->forward.rule, path));
+}
+
 void route_check(struct exchange *x)
 {
     struct str path, query, segments[ROUTE_SEGMENTS_MAX] = {{NULL, 0}};
@@ -130,7 +139,14 @@ void route_check(struct exchange *x)
     struct route_identity who = {.is_read = false};
     const struct gateway *g = x->gateway;
     forwarded_find_client(&x->http.request, g->client_field, &g->trusted_proxies, x->client);
-    if (!route_split_target(x, &path, &query) || !find(x, path, segments, &who)) {
+    if (!route_split_target(x, &path, &query)) {
+        return;
+    }
+    if (forward_matches(&g->forward.rule, path) && x->http.listener->number == LISTENER_PUBLIC) {
+        check_forwarded(x, path);
+        return;
+    }
+    if (!find(x, path, segments, &who)) {
         return;
     }
     if (x->route->flags & ROUTE_BODY_LARGE) {

@@ -69,6 +69,9 @@ static inline size_t route_number(const struct route *r)
     return r != NULL ? (size_t)(r - routes) : routes_count;
 }
 
+/* Forwarded requests are counted under a number of their own, which is the highest. */
+#define ROUTE_NUMBER_FORWARD (routes_count + 1)
+
 /* Whether the listener serves the route to callers with this role. */
 static inline bool route_is_served(const struct route *r, unsigned listener, enum role role)
 {
