@@ -159,9 +159,8 @@ int backup_folder_check_dumps(const struct backup_folder *folder,
     return result;
 }
 
-/* Initializes an empty folder at DIRECTORY/NAME, or at DIRECTORY if name is "". */
-static int init_folder(struct backup_folder *folder, const char *directory, const char *name,
-                       char *error)
+int backup_folder_init(struct backup_folder *folder, const char *directory, const char *name,
+                       char error[static BACKUP_ERROR_SIZE])
 {
     size_t length = strlen(directory);
     *folder = (struct backup_folder){0};
@@ -186,17 +185,24 @@ static int create_directory(const char *path, char *error)
     return 0;
 }
 
+int backup_folder_create_named(const char *directory, const char *name,
+                               struct backup_folder *folder, char error[static BACKUP_ERROR_SIZE])
+{
+    if (backup_folder_init(folder, directory, name, error) < 0 ||
+        create_directory(directory, error) < 0 || create_directory(folder->path, error) < 0) {
+        return -1;
+    }
+    return backup_folder_refresh(folder, error);
+}
+
 int backup_folder_create(const char *directory, const uint8_t cluster_id[static CLUSTER_ID_SIZE],
                          struct backup_folder *folder, char error[static BACKUP_ERROR_SIZE])
 {
     char name[CLUSTER_ID_TEXT_SIZE];
     cluster_id_format(cluster_id, name);
-    if (init_folder(folder, directory, name, error) < 0 || create_directory(directory, error) < 0 ||
-        create_directory(folder->path, error) < 0) {
-        return -1;
-    }
+    int result = backup_folder_create_named(directory, name, folder, error);
     memcpy(folder->cluster_id, cluster_id, CLUSTER_ID_SIZE);
-    return backup_folder_refresh(folder, error);
+    return result;
 }
 
 /* Takes the cluster id from the folder's name or, if it was copied to another name, from the first
@@ -231,7 +237,7 @@ static int add_folder(const char *directory, const char *name, struct backup_fol
                       size_t *count, char *error)
 {
     struct backup_folder folder;
-    int result = init_folder(&folder, directory, name, error);
+    int result = backup_folder_init(&folder, directory, name, error);
     result = result < 0 ? result : backup_folder_refresh(&folder, error);
     if (result < 0 ||
         folder.files[BACKUP_SNAPSHOT].count + folder.files[BACKUP_SEGMENT].count == 0) {

@@ -45,6 +45,12 @@ struct backup_folder {
  * not exist, and lists the folder. */
 int backup_folder_create(const char *directory, const uint8_t cluster_id[static CLUSTER_ID_SIZE],
                          struct backup_folder *folder, char error[static BACKUP_ERROR_SIZE]);
+/* The same for DIRECTORY/NAME, which belongs to no cluster. */
+int backup_folder_create_named(const char *directory, const char *name,
+                               struct backup_folder *folder, char error[static BACKUP_ERROR_SIZE]);
+/* Initializes an empty listing of DIRECTORY/NAME, or of DIRECTORY if name is "". */
+int backup_folder_init(struct backup_folder *folder, const char *directory, const char *name,
+                       char error[static BACKUP_ERROR_SIZE]);
 /* Lists the folder again. */
 int backup_folder_refresh(struct backup_folder *folder, char error[static BACKUP_ERROR_SIZE]);
 /* Frees the listing. It may be called after a failure, too. */

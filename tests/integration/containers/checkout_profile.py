@@ -42,7 +42,7 @@ def test(machine: runtime.Machine) -> None:
     assert {file.name: file.read_bytes() for file in secrets.iterdir()} == before
     assert secrets.parent.stat().st_mode & 0o077 == 0
 
-    up, check, dump = reader.commands("Run the checkout service").splitlines()
+    up, check = reader.commands("Run the checkout service").splitlines()
     reader.do(up, folder)
     checked = reader.run(check, folder)
     failures = re.findall(r"^(?:wrong|unavailable) +([\w.]+)", checked.stdout, re.MULTILINE)
@@ -54,7 +54,8 @@ def test(machine: runtime.Machine) -> None:
 
     root_key = (compose.volume("config") / "root.key").read_text(encoding="utf-8").strip()
     assert compose.containers["checkout"].run("grep", "-rqsF", root_key, "/etc", "/var", "/run").returncode != 0
-    reader.do(f"{dump}\ngrep -q buyers ~/checkout.dump", folder)
+    runtime.wait_for("the backup has the service's database", lambda: any(
+        b"buyers" in dump.read_bytes() for dump in compose.volume("backup").glob("checkout/*.dump")))
     reader.do(f"docker compose restart checkout\n{up}\ndocker compose --profile checkout down", folder)
 
 

@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "tools/ctl/backup/checkout_dumps.h"
 #include "tools/ctl/backup/run_prune.h"
 
 #define HOUR_MS 3600000
@@ -133,6 +134,30 @@ static void the_last_dumps_of_all_servers_stay_together(void **state)
     prune(1000, 1, 600, &two, "200 300 400 500 600 |102 202 302 402 501 602 |200 200 500 600 |");
 }
 
+static void dump_checkout(uint64_t hour)
+{
+    add(BACKUP_DUMP, hour * HOUR_MS, "0123abcd", 0);
+    assert_int_equal(backup_folder_refresh(&folder, error), 0);
+    assert_int_equal(checkout_dumps_prune(&folder, hour * HOUR_MS, 168ull * HOUR_MS, error), 0);
+    assert_int_equal(backup_folder_refresh(&folder, error), 0);
+}
+
+static void checkout_dumps_are_few_and_expire(void **state)
+{
+    const struct backup_files *dumps = &folder.files[BACKUP_DUMP];
+    (void)state;
+    for (uint64_t hour = 1; hour <= 400; hour++) {
+        dump_checkout(hour);
+        assert_in_range(dumps->count, hour < 3 ? hour : 3, 10);
+        assert_int_equal(dumps->items[dumps->count - 1].index, hour * HOUR_MS);
+        assert_in_range(hour - dumps->items[0].index / HOUR_MS, hour > 168 ? 144 : hour - 1, 167);
+    }
+    dump_checkout(390); /* the clock was set back */
+    assert_int_equal(dumps->items[dumps->count - 1].index, 390ull * HOUR_MS);
+    dump_checkout(1000);
+    assert_int_equal(dumps->count, 1);
+}
+
 int main(void)
 {
     log_init("test_ctl_backup_prune", LOG_LEVEL_ERROR);
@@ -146,6 +171,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_last_dumps_of_all_servers_stay_together, create_folder,
                                         remove_folder),
         cmocka_unit_test_setup_teardown(dumps_are_thinned_out, create_folder, remove_folder),
+        cmocka_unit_test_setup_teardown(checkout_dumps_are_few_and_expire, create_folder,
+                                        remove_folder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* Commands for the continuous backup. */
 #include "tools/ctl/core/commands.h"
+#include "tools/ctl/core/services.h"
 
 /* The lines of the texts stay as they are printed. */
 /* clang-format off */
@@ -22,6 +23,9 @@ static const struct ctl_command commands[] = {
         .initial = "7d", .min = 1000, .max = 100 * PARSE_YEAR_MS},
        POSTGRES_SERVERS,
        {"no-postgres", CTL_FLAG, NULL, "do not dump PostgreSQL; use this if you back it up yourself"},
+       {"checkout-postgres-url", CTL_TEXT, "URL",
+        "also dump the checkout service's database, every two minutes",
+        .environment = SERVICES_CHECKOUT_URL},
        {"log-format", CTL_CHOICE, "FORMAT", "format of log messages", .choices = "text|json",
         .initial = "text", .environment = "HOLDFAST_LOG_FORMAT"}),
      .role = CTL_OPERATOR, .run = backup_run},

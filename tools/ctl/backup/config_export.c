@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "tools/ctl/backup/config_host.h"
+#include "tools/ctl/core/services.h"
 
 /* Whoever forgets the operand FILE names a key in its place. */
 static bool is_export(const char *path, const struct stat *status)
@@ -106,11 +107,15 @@ enum ctl_exit config_export(struct ctl *ctl)
         c.skipped_inode = status.st_ino;
     }
     const struct ctl_value *more = ctl_value(ctl, "PATH");
-    const char *paths[CTL_ITEMS_MAX + 1] = {ctl_text(ctl, "config-dir")};
+    const char *paths[CTL_ITEMS_MAX + 2] = {ctl_text(ctl, "config-dir")};
+    size_t count = 1;
     for (size_t i = 0; i < more->items_count; i++) {
-        paths[i + 1] = more->items[i];
+        paths[count++] = more->items[i];
     }
-    config_collect(&c, paths, more->items_count + 1);
+    if (strcmp(paths[0], SERVICES_CONFIG_DIR) == 0 && access(SERVICES_CHECKOUT_DIR, F_OK) == 0) {
+        paths[count++] = SERVICES_CHECKOUT_DIR;
+    }
+    config_collect(&c, paths, count);
 
     enum ctl_exit rv = CTL_FAILURE;
     if (count_files(&c.archive) == 0) {

@@ -117,3 +117,27 @@ int pg_program_run(const char *const *arguments, PGconn *connection,
     text_close(&dbname);
     return rv;
 }
+
+int pg_program_dump(PGconn *connection, const char *schema, const char *path,
+                    char error[static BACKUP_ERROR_SIZE])
+{
+    char part[BACKUP_PATH_SIZE + 16];
+    snprintf(part, sizeof part, "%s%s.part", path[0] == '/' ? "" : "./", path);
+    const char *const dump[] = {"pg_dump",
+                                "--format=custom",
+                                "--schema",
+                                schema,
+                                "--no-password",
+                                "--lock-wait-timeout=60000",
+                                "--file",
+                                part,
+                                NULL};
+    /* This reads and decompresses every table, which a listing of the contents would not. */
+    const char *const check[] = {"pg_restore", "--file=/dev/null", part, NULL};
+    if (pg_program_run(dump, connection, error) < 0 || pg_program_run(check, NULL, error) < 0 ||
+        backup_dump_commit(path, error) < 0) {
+        (void)unlink(part);
+        return -1;
+    }
+    return 0;
+}

@@ -15,4 +15,8 @@
 int pg_program_run(const char *const *arguments, PGconn *connection,
                    char error[static BACKUP_ERROR_SIZE]);
 
+/* Dumps a schema, reads the dump back, and commits it as `path`. Returns as pg_program_run does. */
+int pg_program_dump(PGconn *connection, const char *schema, const char *path,
+                    char error[static BACKUP_ERROR_SIZE]);
+
 #endif

@@ -13,6 +13,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "storage/postgres/connection/connect.h"
+#include "tools/ctl/backup/run_checkout.h"
 #include "tools/ctl/backup/run_jobs.h"
 
 #define REPORT_TIMEOUT_MS      2000
@@ -32,6 +34,7 @@ struct service {
     struct backup_folder folder;
     struct run_log log;
     struct run_jobs jobs;
+    struct run_checkout checkout;
     int64_t
         restorable_ms; /* monotonic, maybe negative: what was committed by then can be restored */
     bool is_restorable;
@@ -173,6 +176,7 @@ static void send_reports(struct service *s, const struct client_info *cluster)
     state.restorable = s->is_restorable;
     state.age_ms = s->is_restorable ? (uint64_t)((int64_t)now_ms - s->restorable_ms) : 0;
     run_jobs_describe(&s->jobs, &state);
+    state.lacks_database = state.lacks_database || run_checkout_is_failing(&s->checkout);
     request.body_case = HOLDFAST__REQUEST__BODY_BACKUP_REPORT;
     request.backup_report = &state;
     uv_update_time(loop);
@@ -209,6 +213,7 @@ static bool take_turn(struct service *s)
 {
     struct client_info cluster;
     client_get_info(client_sync_client(s->ctl->session), &cluster);
+    run_checkout_step(&s->checkout);
     close_folder_if_files_were_removed(s);
     open_folder(s, cluster.cluster_id);
     if (!s->has_folder) {
@@ -279,6 +284,7 @@ static enum ctl_exit serve(struct service *s)
         log_error("the credential %s was revoked", client_revoked(client));
     }
     close_folder(s);
+    run_jobs_kill(&s->checkout.child);
     uv_close((uv_handle_t *)&timer, NULL);
     ctl_close(s->ctl); /* runs the loop, and ends the reports that are under way */
     return stopping ? CTL_OK : CTL_REFUSED;
@@ -305,10 +311,15 @@ static enum ctl_exit lock_directory(const char *directory, int *fd)
 
 static enum ctl_exit read_options(struct ctl *ctl, struct run_options *options)
 {
+    char error[CONNECT_ERROR_SIZE];
     *options = (struct run_options){.directory = ctl_text(ctl, "DIR"),
                                     .snapshot_every_ms = ctl_value(ctl, "snapshot-every")->u64,
                                     .keep_ms = ctl_value(ctl, "keep")->u64,
+                                    .checkout_url = ctl_text(ctl, "checkout-postgres-url"),
                                     .no_postgres = ctl_given(ctl, "no-postgres")};
+    if (options->checkout_url != NULL && !connect_url_is_good(options->checkout_url, error)) {
+        return ctl_usage(ctl, "--checkout-postgres-url: %s", error);
+    }
     if (!options->no_postgres) {
         return servers_given(ctl, false, &options->servers);
     }
@@ -319,7 +330,7 @@ static enum ctl_exit read_options(struct ctl *ctl, struct run_options *options)
 
 enum ctl_exit backup_run(struct ctl *ctl)
 {
-    struct service s = {.ctl = ctl};
+    struct service s = {.ctl = ctl, .checkout.options = &s.options};
     int lock = -1;
     umask(S_IRWXG | S_IRWXO); /* for the files that pg_dump creates */
     signal(SIGXFSZ, SIG_IGN); /* a limit on the file size is a failed write, like a full disk */

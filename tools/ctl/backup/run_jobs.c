@@ -15,8 +15,6 @@
 #define LOG_SIZE_MAX   (2ull << 30)
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS   300000
-#define OVERDUE_MS     600000 /* on top of two intervals */
-#define FAILURES_SHOWN 3      /* in a row; fewer are normal while a node or a database restarts */
 #define JOB_NICENESS   10
 
 static const struct {
@@ -51,7 +49,7 @@ static bool is_same_file(const struct backup_file *a, const struct backup_file *
 static bool is_older(const struct backup_file *file, uint64_t limit_ms)
 {
     int64_t age_ms = clock_wall_ms() - file->modified_ms;
-    return age_ms >= (int64_t)limit_ms || age_ms < -(int64_t)(limit_ms + OVERDUE_MS);
+    return age_ms >= (int64_t)limit_ms || age_ms < -(int64_t)(limit_ms + RUN_OVERDUE_MS);
 }
 
 bool run_jobs_log_is_usable(const struct run_jobs *jobs)
@@ -117,31 +115,46 @@ static bool is_due(const struct run_jobs *jobs, enum run_job job)
 void run_jobs_describe(const struct run_jobs *jobs, Holdfast__BackupState *state)
 {
     const struct run_options *options = jobs->options;
-    uint64_t limit_ms = 2 * options->snapshot_every_ms + OVERDUE_MS;
-    bool had_time = clock_monotonic_ms() - jobs->started_ms >= OVERDUE_MS;
+    uint64_t limit_ms = 2 * options->snapshot_every_ms + RUN_OVERDUE_MS;
+    bool had_time = clock_monotonic_ms() - jobs->started_ms >= RUN_OVERDUE_MS;
     state->verified_ms = jobs->verified.modified_ms;
     state->unverified = !is_same_file(&jobs->checked, &jobs->verified) ||
-                        jobs->retries[JOB_SNAPSHOT].failures >= FAILURES_SHOWN ||
+                        jobs->retries[JOB_SNAPSHOT].failures >= RUN_FAILURES_SHOWN ||
                         (had_time && is_older(&jobs->verified, limit_ms));
     state->gap = jobs->has_gap;
     state->lacks_database =
         !options->no_postgres &&
-        (options->servers.known.count == 0 || jobs->retries[JOB_DUMP].failures >= FAILURES_SHOWN ||
+        (options->servers.known.count == 0 ||
+         jobs->retries[JOB_DUMP].failures >= RUN_FAILURES_SHOWN ||
          (had_time && jobs->verified.index != jobs->gap_index && !has_dumps(jobs, limit_ms)));
 }
 
 /* ---- the child process ---- */
 
-_Noreturn static void run_child(struct run_jobs *jobs, pid_t parent)
+pid_t run_jobs_fork(void)
 {
+    pid_t parent = getpid();
+    pid_t child = fork();
+    if (child != 0) {
+        return child;
+    }
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent) {
         _exit(JOB_FAILED);
     }
     /* The locks and the connections are the parent's. A job that needs a node connects by itself. */
     closefrom(STDERR_FILENO + 1);
-    jobs->log->ctl->session = NULL;
     (void)setpriority(PRIO_PROCESS, 0, JOB_NICENESS);
-    _exit((int)kinds[jobs->running].run(jobs));
+    return 0;
+}
+
+void run_jobs_kill(pid_t *child)
+{
+    if (*child > 0) {
+        (void)kill(*child, SIGKILL);
+        while (waitpid(*child, NULL, 0) < 0 && errno == EINTR) {
+        }
+        *child = 0;
+    }
 }
 
 static void delay_retry(struct run_jobs *jobs, enum run_job job, unsigned failures)
@@ -188,12 +201,12 @@ static void finish_job(struct run_jobs *jobs, enum run_result result)
 static void start_job(struct run_jobs *jobs, enum run_job job)
 {
     const struct backup_file *newest = run_jobs_newest_snapshot(jobs);
-    pid_t parent = getpid();
     jobs->running = job;
     jobs->subject = newest != NULL ? *newest : (struct backup_file){.index = 0};
-    jobs->child = fork();
+    jobs->child = run_jobs_fork();
     if (jobs->child == 0) {
-        run_child(jobs, parent);
+        jobs->log->ctl->session = NULL;
+        _exit((int)kinds[job].run(jobs));
     }
     if (jobs->child < 0) {
         log_error("cannot start %s: %s", kinds[job].name, strerror(errno));
@@ -203,12 +216,7 @@ static void start_job(struct run_jobs *jobs, enum run_job job)
 
 void run_jobs_stop(struct run_jobs *jobs)
 {
-    if (jobs->child > 0) {
-        (void)kill(jobs->child, SIGKILL);
-        while (waitpid(jobs->child, NULL, 0) < 0 && errno == EINTR) {
-        }
-        jobs->child = 0;
-    }
+    run_jobs_kill(&jobs->child);
 }
 
 static void collect_job(struct run_jobs *jobs)

@@ -13,9 +13,13 @@
 #include "tools/ctl/backup/run_log.h"
 #include "tools/ctl/postgres/servers.h"
 
+#define RUN_OVERDUE_MS     600000 /* a job that is this late is reported */
+#define RUN_FAILURES_SHOWN 3 /* in a row; fewer are normal while a node or a database restarts */
+
 struct run_options {
     const char *directory;
     uint64_t snapshot_every_ms, keep_ms;
+    const char *checkout_url; /* or NULL */
     bool no_postgres;
     struct ctl_servers servers; /* not connected; none with no_postgres or without a URL */
 };
@@ -53,6 +57,11 @@ struct run_jobs {
 void run_jobs_step(struct run_jobs *jobs);
 /* Kills the job that runs. */
 void run_jobs_stop(struct run_jobs *jobs);
+
+/* As fork. The child has a low priority and only the standard streams, and ends with its parent. */
+pid_t run_jobs_fork(void);
+/* Kills and collects such a child, unless *child is 0, and sets it to 0. */
+void run_jobs_kill(pid_t *child);
 
 /* The newest snapshot in the folder, or NULL. */
 const struct backup_file *run_jobs_newest_snapshot(const struct run_jobs *jobs);

@@ -1,8 +1,6 @@
 /* What the jobs of the backup service do: see run_jobs.h. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "server/start/replay.h"
@@ -100,25 +98,11 @@ static bool is_own_database(const struct backup_folder *folder, PGconn *connecti
 static bool dump_server(const struct run_jobs *jobs, const char *server, PGconn *connection)
 {
     char path[BACKUP_PATH_SIZE];
-    char part[BACKUP_PATH_SIZE + 16];
     char error[BACKUP_ERROR_SIZE];
     /* The snapshot was complete before the dump begins, so its log can roll the dump forward. */
     backup_folder_path(jobs->log->folder, BACKUP_DUMP, jobs->subject.index, server, path);
-    snprintf(part, sizeof part, "%s%s.part", path[0] == '/' ? "" : "./", path);
-    const char *const dump[] = {"pg_dump",
-                                "--format=custom",
-                                "--schema=holdfast",
-                                "--no-password",
-                                "--lock-wait-timeout=60000",
-                                "--file",
-                                part,
-                                NULL};
-    /* This reads and decompresses every table, which a listing of the contents would not. */
-    const char *const check[] = {"pg_restore", "--file=/dev/null", part, NULL};
-    if (pg_program_run(dump, connection, error) < 0 || pg_program_run(check, NULL, error) < 0 ||
-        backup_dump_commit(path, error) < 0) {
+    if (pg_program_dump(connection, "holdfast", path, error) < 0) {
         log_error("PostgreSQL server '%s': %s", server, error);
-        (void)unlink(part);
         return false;
     }
     log_info("saved and verified %s", path);

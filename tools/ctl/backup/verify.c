@@ -2,9 +2,11 @@
  * lists the ranges that can be restored. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "server/start/replay.h"
 #include "storage/backup/segment.h"
+#include "tools/ctl/backup/checkout_dumps.h"
 #include "tools/ctl/backup/restore.h"
 
 struct verify {
@@ -158,6 +160,23 @@ static void check_folder(struct verify *v)
     free(v->is_dump_intact);
 }
 
+static void check_checkout_dumps(struct verify *v, const char *directory)
+{
+    struct backup_folder folder;
+    if (checkout_dumps_list(directory, &folder, v->error) < 0 ||
+        (access(folder.path, F_OK) == 0 && backup_folder_check_dumps(&folder, v->error) < 0)) {
+        add_problem(v);
+    }
+    for (size_t i = 0; i < folder.files[BACKUP_DUMP].count; i++) {
+        const char *path = folder.files[BACKUP_DUMP].items[i].path;
+        /* A running service may have pruned it meanwhile. */
+        if (backup_dump_verify(path, v->error) < 0 && access(path, F_OK) == 0) {
+            add_problem(v);
+        }
+    }
+    backup_folder_close(&folder);
+}
+
 static int compare_ranges(const void *left, const void *right)
 {
     json_int_t a = json_integer_value(json_object_get(*(json_t *const *)left, "from_index"));
@@ -179,6 +198,7 @@ enum ctl_exit backup_verify(struct ctl *ctl)
         check_folder(&v);
     }
     backup_folders_close(folders, count);
+    check_checkout_dumps(&v, ctl_text(ctl, "DIR"));
     ctl_print(ctl, "cluster_id=CLUSTER, from_index, from_time, to_index, to_time, snapshots, dumps",
               output_sorted(v.ranges, compare_ranges));
     rv = v.problems.len > 0 ? CTL_FAILURE : CTL_OK;

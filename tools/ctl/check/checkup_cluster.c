@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "net/client/backup_health.h"
 #include "net/link/address.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/core/shell.h"
@@ -287,6 +288,21 @@ Holdfast__Response *checkup_ask_own_node(const struct checkup_program *node)
     return response;
 }
 
+/* Reports a backup that has stopped or is incomplete. A cluster that has none yet is left to `status`. */
+static void check_backup(struct checkup *c, const struct checkup_program *node)
+{
+    Holdfast__Response *response = checkup_ask_own_node(node);
+    struct cluster_view view = {.count = 1};
+    view.members[0].status = response != NULL ? response->node_status : NULL;
+    const struct backup_health backup = backup_health_of(&view);
+    if (backup.report != NULL && backup.warning != NULL) {
+        checkup_tell(c, VERDICT_WARNING, SUBJECT,
+                     "docs/operations/continuous-backup.md, Monitor the backup", "%s",
+                     backup.warning);
+    }
+    ctl_free(response);
+}
+
 /* ---- all of it ---- */
 
 static void judge_endpoints(struct checkup *c, const char *list, const struct link_keys *keys)
@@ -311,6 +327,7 @@ void checkup_cluster(struct checkup *c)
         const struct checkup_program *p = &c->programs[i];
         if (strcmp(p->name, "holdfastd") == 0) {
             judge_members(c, p);
+            check_backup(c, p);
         } else if (checkup_value(p, "nodes") != NULL && checkup_read_keys(p, &keys)) {
             judge_endpoints(c, checkup_value(p, "nodes"), &keys);
         }

@@ -7,6 +7,11 @@
 #define SERVICES_DATA_DIR   "/var/lib/holdfast"
 #define SERVICES_BACKUP_DIR "/var/lib/holdfast-backup"
 
+/* The checkout service is installed separately. Its unit, user, role and database have one name. */
+#define SERVICES_CHECKOUT     "holdfast-checkout"
+#define SERVICES_CHECKOUT_DIR "/etc/holdfast-checkout"
+#define SERVICES_CHECKOUT_URL "HOLDFAST_CHECKOUT_POSTGRES_URL" /* a variable in backup.conf */
+
 /* In the order in which they start. */
 enum service_kind {
     SERVICE_NODE,

@@ -17,12 +17,13 @@ static const char *const stage_names[] = {[STAGE_BEGUN] = SETUP_RECOVERY_BEGUN,
 
 json_t *recover_record_pack(const struct recover_record *record)
 {
-    return json_pack("{s:i, s:o, s:s, s:s, s:I, s:I, s:I, s:b, s:o}", "holdfast_recover",
+    return json_pack("{s:i, s:o, s:s, s:s, s:I, s:I, s:I, s:b, s:o, s:I}", "holdfast_recover",
                      RECORD_VERSION, "request", ctl_json_text(record->request), "cluster_id",
                      record->cluster_id, "from_cluster_id", record->from_id, "index",
                      (json_int_t)record->index, "time_ms", (json_int_t)record->time_ms,
                      "first_index", (json_int_t)record->first_index, "has_database",
-                     (int)record->has_database, "members", ctl_json_text(record->members));
+                     (int)record->has_database, "members", ctl_json_text(record->members),
+                     "checkout_ms", (json_int_t)record->checkout_ms);
 }
 
 static bool unpack_text(const json_t *object, const char *name, char *to, size_t size)
@@ -56,6 +57,7 @@ bool recover_record_unpack(struct recover_record *record, const json_t *object, 
     *record = (struct recover_record){.index = (uint64_t)number(object, "index"),
                                       .time_ms = number(object, "time_ms"),
                                       .first_index = (uint64_t)number(object, "first_index"),
+                                      .checkout_ms = number(object, "checkout_ms"),
                                       .has_database =
                                           json_is_true(json_object_get(object, "has_database"))};
     if (number(object, "holdfast_recover") != RECORD_VERSION || record->index == 0 ||
@@ -98,7 +100,7 @@ bool recover_record_read(struct recovery *r)
 
 bool recover_record_write(struct recovery *r, enum recover_stage stage)
 {
-    if (stage <= r->record.stage) {
+    if (stage < r->record.stage) {
         return true;
     }
     json_t *object = recover_record_pack(&r->record);

@@ -120,7 +120,8 @@ static bool check_all(struct recovery *r, const char *operand)
     if (!r->has_backup) {
         return recover_bundle_read(r, operand) && guards_check_old_cluster(r) && check_space(r);
     }
-    if (!guards_check_outside_data(r, operand) || !source_read(r, operand) || !check_space(r)) {
+    if (!guards_check_outside_data(r, operand) || !source_read(r, operand) || !check_space(r) ||
+        !recover_checkout_inspect(r, operand)) {
         return false;
     }
     return r->record.stage >= STAGE_STARTED ||

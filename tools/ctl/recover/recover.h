@@ -42,6 +42,7 @@ struct recover_record {
     uint64_t index;                 /* of the restored state */
     int64_t time_ms;                /* the same in cluster time */
     uint64_t first_index;           /* of the new cluster */
+    int64_t checkout_ms;            /* of the dump that the checkout service got, or 0 */
     bool has_database;
     char members[RECOVER_MEMBERS_SIZE]; /* "1=RAFT/NODE,2=RAFT/NODE" */
 };
@@ -50,6 +51,22 @@ enum recover_ending {
     ENDING_WAITING, /* for the other hosts */
     ENDING_ON_HOLD,
     ENDING_RESUMED, /* since an earlier run */
+};
+
+/* The checkout service's database. */
+enum checkout_state {
+    CHECKOUT_NONE, /* the shop does not use the service */
+    CHECKOUT_NO_DUMP,
+    CHECKOUT_NO_URL,
+    CHECKOUT_LOST,     /* it is empty, or a new one that nobody has used */
+    CHECKOUT_REPLACED, /* it is a new one with buyers or payments */
+    CHECKOUT_INTACT,   /* it has survived, or was restored */
+};
+
+struct recover_checkout {
+    enum checkout_state state;
+    char url[SETUP_URL_SIZE];
+    struct backup_file dump;
 };
 
 struct recovery {
@@ -74,6 +91,8 @@ struct recovery {
     bool needs_dump, needs_adoption, has_adopted_server;
     bool needs_bundle;
     bool joins_empty; /* the cluster is selling already, so its leader fills this node */
+
+    struct recover_checkout checkout;
 
     enum recover_ending ending;
     bool is_served; /* this host's services keep running after the command */
@@ -169,6 +188,16 @@ bool guards_check_outside_data(const struct recovery *r, const char *path);
 bool recover_database_inspect(struct recovery *r);
 bool recover_database_restore(struct recovery *r);
 bool recover_database_adopt(struct recovery *r);
+
+/* ---- checkout.c ---- */
+
+/* Fills r->checkout. Refuses a database that cannot be reached or filled. */
+bool recover_checkout_inspect(struct recovery *r, const char *directory);
+bool recover_checkout_restore(struct recovery *r);
+/* Appends the time and the age of a dump. */
+void recover_checkout_describe_dump(int64_t time_ms, struct text *t);
+/* Explains why the database is not restored, although it may be lost. */
+void recover_checkout_warn(const struct recovery *r);
 
 /* ---- steps.c, settle.c, summary.c ---- */
 

@@ -2,7 +2,9 @@
  *
  * The database is adopted before the node starts. That keeps the old cluster out of it from then on, and leaves the other
  * hosts nothing to do but to restore their nodes. */
+#include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -10,6 +12,7 @@
 #include "base/clock.h"
 #include "server/start/data_dir.h"
 #include "server/start/restore.h"
+#include "tools/ctl/backup/checkout_dumps.h"
 #include "tools/ctl/recover/recover.h"
 
 static bool is_before_start(struct setup *s)
@@ -127,6 +130,21 @@ static bool adopt_database(struct setup *s)
     return recover_database_adopt(recovery_of(s));
 }
 
+static void describe_checkout(struct setup *s, struct text *t)
+{
+    const struct recover_checkout *checkout = &recovery_of(s)->checkout;
+    if (checkout->state == CHECKOUT_LOST) {
+        text_appendf(t, "restore the checkout service's database from ");
+        recover_checkout_describe_dump((int64_t)checkout->dump.index, t);
+        text_appendf(t, ", unless it has survived");
+    }
+}
+
+static bool restore_checkout(struct setup *s)
+{
+    return recover_checkout_restore(recovery_of(s));
+}
+
 /* ---- the node ---- */
 
 static void describe_node(struct setup *s, struct text *t)
@@ -223,13 +241,25 @@ static void describe_start(struct setup *s, struct text *t)
     }
 }
 
+/* The backup continues in the folder of the checkout service's dumps, which root may have copied here. */
+static bool prepare_backup_directory(const struct setup *s)
+{
+    char path[sizeof s->backup_dir + sizeof CHECKOUT_DUMPS_FOLDER];
+    snprintf(path, sizeof path, "%s/" CHECKOUT_DUMPS_FOLDER, s->backup_dir);
+    const struct passwd *user = host_user(s, services[SERVICE_BACKUP].user);
+    if (user != NULL && lchown(path, user->pw_uid, user->pw_gid) != 0 && errno != ENOENT) {
+        ctl_say("cannot change the owner of %s: %s", path, strerror(errno));
+        return false;
+    }
+    return host_prepare_directory(s, s->backup_dir, services[SERVICE_BACKUP].user, 0700);
+}
+
 static bool start(struct setup *s)
 {
     struct recovery *r = recovery_of(s);
     bool has_backup_service = files_exist(s, services[SERVICE_BACKUP].file);
     return settings_replace(s, services[SERVICE_NODE].file, "cluster-id", r->record.cluster_id) &&
-           (!has_backup_service ||
-            host_prepare_directory(s, s->backup_dir, services[SERVICE_BACKUP].user, 0700)) &&
+           (!has_backup_service || prepare_backup_directory(s)) &&
            recover_record_write(r, STAGE_STARTED) && (!s->uses_systemd || units_start(s));
 }
 
@@ -254,7 +284,7 @@ const struct setup_step recover_steps[] = {
     {describe_host, prepare_host},   {describe_beginning, begin},
     {describe_stop, stop_services},  {describe_database, restore_database},
     {describe_node, restore_node},   {describe_adoption, adopt_database},
-    {describe_bundle, write_bundle}, {describe_start, start},
-    {describe_settling, settle},
+    {describe_bundle, write_bundle}, {describe_checkout, restore_checkout},
+    {describe_start, start},         {describe_settling, settle},
 };
 const size_t recover_steps_count = ARRAY_COUNT(recover_steps);

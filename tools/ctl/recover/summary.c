@@ -20,17 +20,53 @@ static json_t *sum_losses(const json_t *rows)
     return sums;
 }
 
+static bool has_restored_checkout(const struct recovery *r)
+{
+    return r->checkout.state == CHECKOUT_INTACT && r->record.checkout_ms != 0;
+}
+
+static json_t *pack_checkout(const struct recovery *r)
+{
+    if (r->checkout.state == CHECKOUT_NONE) {
+        return json_null();
+    }
+    if (has_restored_checkout(r)) {
+        return json_pack("{s:s, s:o}", "state", "restored", "time",
+                         ctl_json_time(r->record.checkout_ms));
+    }
+    return json_pack("{s:s, s:n}", "state",
+                     r->checkout.state == CHECKOUT_INTACT ? "unchanged" : "not_restored", "time");
+}
+
+static void explain_checkout(const struct recovery *r)
+{
+    if (has_restored_checkout(r)) {
+        struct text dump = TEXT_INIT;
+        recover_checkout_describe_dump(r->record.checkout_ms, &dump);
+        fprintf(stderr,
+                "The checkout service's database was restored from %s.\n"
+                "Start that service before you resume selling: see "
+                "docs/operations/backup-and-restore.md.\n",
+                text_cstring(&dump));
+        text_close(&dump);
+    } else if (r->checkout.state == CHECKOUT_INTACT) {
+        fprintf(stderr, "The checkout service's database has survived, and was not changed.\n");
+    }
+    recover_checkout_warn(r);
+}
+
 static void print_result(const struct recovery *r, json_t *sums)
 {
     static const char *const states[] = {
         [ENDING_WAITING] = "waiting", [ENDING_ON_HOLD] = "on_hold", [ENDING_RESUMED] = "selling"};
     const struct recover_record *record = &r->record;
     ctl_print(r->setup.ctl, "cluster_id=CLUSTER, time=COMPLETE UNTIL, state",
-              json_pack("{s:s, s:s, s:I, s:o, s:I, s:s, s:O}", "cluster_id", record->cluster_id,
-                        "from_cluster_id", record->from_id, "index", (json_int_t)record->index,
-                        "time", ctl_json_time(record->time_ms), "first_index",
-                        (json_int_t)record->first_index, "state", states[r->ending], "losses",
-                        r->ending == ENDING_ON_HOLD ? sums : json_null()));
+              json_pack("{s:s, s:s, s:I, s:o, s:I, s:s, s:O, s:o}", "cluster_id",
+                        record->cluster_id, "from_cluster_id", record->from_id, "index",
+                        (json_int_t)record->index, "time", ctl_json_time(record->time_ms),
+                        "first_index", (json_int_t)record->first_index, "state", states[r->ending],
+                        "losses", r->ending == ENDING_ON_HOLD ? sums : json_null(), "checkout",
+                        pack_checkout(r)));
     (void)fflush(stdout);
 }
 
@@ -145,5 +181,6 @@ void summary_print(const struct recovery *r)
         explain_serving(r);
         break;
     }
+    explain_checkout(r);
     json_decref(sums);
 }

@@ -88,6 +88,17 @@ static void warn_of_lost_file(const struct setup *s, const char *name)
              s->node_id, path.text, s->dir);
 }
 
+static void warn_of_checkout(const struct setup *s)
+{
+    char url[SETUP_URL_SIZE];
+    if (s->uses_systemd && access(SERVICES_CHECKOUT_DIR, F_OK) == 0 &&
+        files_exist(s, services[SERVICE_BACKUP].file) &&
+        !files_read_backup_variable(s, SERVICES_CHECKOUT_URL, url, sizeof url)) {
+        ctl_say("warning: the backup does not include the checkout service's database");
+        ctl_hint("holdfast-checkout-setup, or set " SERVICES_CHECKOUT_URL " in backup.conf");
+    }
+}
+
 void repair_warn(const struct setup *s)
 {
     for (const struct setup_file *f = setup_files; f < setup_files + setup_files_count; f++) {
@@ -96,6 +107,7 @@ void repair_warn(const struct setup *s)
             warn_of_lost_file(s, f->name);
         }
     }
+    warn_of_checkout(s);
     struct text problem = TEXT_INIT, cure = TEXT_INIT;
     if (checkup_find_denied(host_user(s, services[SERVICE_BACKUP].user), s->backup_dir,
                             HOST_WORDS(s->cluster_id), &problem, &cure)) {
