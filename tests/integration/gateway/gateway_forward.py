@@ -158,7 +158,8 @@ def test_a_malformed_response_gets_a_page(stage):
     for wire in both_protocols(stage):
         for response in (b"", b"220 mail\r\n", OK[:-1], head, CHUNKED + b"x\r\n", b"HTTP/1.1 999 X\r\n\r\n",
                          b"HTTP/1.1 101 X\r\n\r\n", head + b"A: b\r\n" * 48 + b"\r\n", head + b"A: " + b"b" * 9000 + b"\r\n\r\n",
-                         head + b"A: b\rC: d\r\n\r\n", head + b"Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"):
+                         head + b"A: b\rC: d\r\n\r\n",
+                         head + b"Content-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"):
             serve(response)
             check_page(stage.call("GET", "/shop/", wire=wire), 502)
 
