@@ -20,6 +20,8 @@ x-holdfast: &holdfast
     - data:/var/lib/holdfast
     - backup:/var/lib/holdfast-backup
     - socket:/var/run/postgresql
+    # For the backup of the checkout service's database.
+    - checkout-socket:/var/run/checkout-postgresql
 
 services:
   # It has no network, and therefore no password. Only containers with the volume `socket` can connect.
@@ -94,7 +96,7 @@ services:
       interval: 2s
       retries: 60
 
-  # Sign-in, Stripe Checkout, mails and the warehouse list. It starts only with --profile checkout, after ./checkout-setup.
+  # Sign-in, Stripe Checkout, mails and the staff page. It starts only with --profile checkout, after ./checkout-setup.
   checkout:
     profiles: [checkout]
     image: localhost/holdfast-checkout
@@ -114,6 +116,7 @@ services:
       checkout-postgres: {condition: service_healthy}
       holdfast: {condition: service_healthy}
     ports:
+      # In use only if checkout.toml has tls_file. Otherwise the gateway forwards /shop/ to port 8071.
       - "8444:8443"
     ulimits:
       nofile: 65536

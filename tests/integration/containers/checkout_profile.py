@@ -37,10 +37,10 @@ def test(machine: runtime.Machine) -> None:
     reader.follow("Add the checkout service", folder)
     secrets = folder / "secrets/checkout"
     fill_in(secrets)
-    before = {file.name: file.read_bytes() for file in secrets.iterdir()}
+    before = {file.name: file.read_bytes() for file in secrets.glob("*.*")}
     reader.follow("Add the checkout service", folder)
-    assert {file.name: file.read_bytes() for file in secrets.iterdir()} == before
-    assert secrets.parent.stat().st_mode & 0o077 == 0
+    assert {file.name: file.read_bytes() for file in secrets.glob("*.*")} == before
+    assert secrets.parent.stat().st_mode & 0o077 == 0 and "tls.pem" not in before
 
     up, check = reader.commands("Run the checkout service").splitlines()
     reader.do(up, folder)
@@ -49,8 +49,8 @@ def test(machine: runtime.Machine) -> None:
     assert checked.returncode == 1 and failures == ["stripe.key_file", "mail.smtp_url"], checked.stdout
     reader.follow("Sell something", folder)
     reader.do("docker compose exec holdfast holdfastctl webhook test checkout", folder)
-    assert "https://localhost:8444/sign-in" in reader.do("curl -sSf --insecure https://localhost:8443/s/launch", folder)
-    assert 'name="email"' in reader.do("curl -sSf --insecure https://localhost:8444/sign-in?sale=launch", folder)
+    assert "https://localhost:8443/shop/sign-in" in reader.do("curl -sSf --insecure https://localhost:8443/s/launch", folder)
+    assert 'name="email"' in reader.do("curl -sSf --insecure https://localhost:8443/shop/sign-in?sale=launch", folder)
 
     root_key = (compose.volume("config") / "root.key").read_text(encoding="utf-8").strip()
     assert compose.containers["checkout"].run("grep", "-rqsF", root_key, "/etc", "/var", "/run").returncode != 0

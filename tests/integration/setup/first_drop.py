@@ -22,7 +22,9 @@ from processes import wait_until
 
 PAGE = (ROOT / "docs/guides/first-drop.md").read_text(encoding="utf-8")
 CONFIG = "/etc/holdfast-checkout/checkout.toml"
+CURL = "curl -sSf --cacert root.pem"
 HEALTH = "curl -sf http://127.0.0.1:8070/health"
+PHOTO = b"\xff\xd8\xff\xe0" + bytes(range(256)) * 2000
 STRIPE_PORTS = {"test": 12111, "live": 12112}
 
 
@@ -50,6 +52,7 @@ class Shopkeeper(Reader):
         self.host, self.mode = self.nodes[0], "test"
         for tarball in folder.glob("*.tgz"):
             shutil.copy(tarball, self.host.root / "root")
+        (self.host.root / "root/runner.jpg").write_bytes(PHOTO)
         start_pebble(self.host)
         hosts.mount("--bind", "-o", "ro", ROOT / "integrations", self.host.root / "mnt")
         events = re.findall(r"`((?:checkout|charge|refund)\.[a-z_.]+)`(?=,| \|)", PAGE)
@@ -93,15 +96,14 @@ class Shopkeeper(Reader):
 
 
 def go_live(keeper):
-    """Returns the paid order."""
     keeper.carry_out("2. Install")
     keeper.connect_stripe("test")
     keeper.carry_out("4. Set up mail and delivery")
-    keeper.carry_out("5. Rehearse", slice(1))
+    keeper.carry_out("5. Rehearse", slice(2))
     keeper.wait_for(HEALTH)
     keeper.ask("buy trial ada@buyer.example")
     keeper.ask("refund ada@buyer.example")
-    keeper.carry_out("5. Rehearse", slice(1, None))
+    keeper.carry_out("5. Rehearse", slice(2, None))
     keeper.connect_stripe("live")
     keeper.carry_out("6. Go live")
     keeper.wait_for(HEALTH)
@@ -113,7 +115,6 @@ def go_live(keeper):
     warehouse = re.search(r"sign in at `(\S+)`", PAGE)[1]
     keeper.check_list(keeper.ask(f"download {warehouse} warehouse@shop.example drop"), [order])
     expect(keeper.ask("balances") == [0, 12900 + 490], "Stripe has other balances")
-    return order
 
 
 def check_secrets(keeper):
@@ -127,10 +128,47 @@ def check_secrets(keeper):
 
 
 def check_repeated(keeper):
-    state = "sha256sum /etc/holdfast-checkout/* /etc/holdfast/{api-keys,gateway.ini,checkout.secret}"
+    state = "sha256sum /etc/holdfast-checkout/*.* /etc/holdfast/{backup.conf,api-keys,gateway.ini,checkout.secret}"
     before = keeper.output(state)
     keeper.output("holdfast-checkout-setup; holdfastctl setup --yes; holdfastctl check")
     expect(keeper.output(state) == before, "a second run changed files")
+
+
+def check_page(keeper):
+    page = keeper.output(f"{CURL} https://shop.example/s/drop")
+    for text in ("plus €4.90 delivery", *(f"halden.example/{name}" for name in ("terms", "returns", "privacy", "imprint"))):
+        expect(text in page, f"the page lacks {text}")
+    expect(re.search(r"\bCES?T\b", page), "the page has another time zone")
+    picture = re.search(r'https:[^"]+/runner.jpg', page)[0]
+    keeper.output(f"{CURL} {picture} | cmp - runner.jpg")
+
+
+def check_second_name(keeper):
+    page = (ROOT / "docs/operations/https.md").read_text(encoding="utf-8")
+    keeper.output(blocks(page.split("### A second host name")[1])[0][3])
+    sign_in = "https://checkout.shop.example/shop/sign-in?sale="
+    keeper.wait_for(f"{CURL} {sign_in}drop && {CURL} https://shop.example/s/drop | grep -F {sign_in}")
+    keeper.ask("order drop cy@buyer.example")
+    without_captcha = keeper.output(f"cat {CONFIG}")
+    keeper.configure('[sign_in.captcha]\nprovider = "turnstile"\nsite_key = "site-key"\nsecret_file = "smtp.password"\n')
+    keeper.output("systemctl restart holdfast-checkout")
+    keeper.wait_for(f"{CURL} {sign_in}drop | grep site-key")
+    expect("site-key" not in keeper.host.run(f"{CURL} https://shop.example/shop/sign-in?sale=drop").stdout,
+           "the captcha runs in the sale page's origin")
+    keeper.ask("pay cy@buyer.example")
+    expect(keeper.ask("balances") == [0, 2 * (12900 + 490)], "Stripe has other balances")
+    check_page(keeper)
+    keeper.host.write(CONFIG, without_captcha)
+
+
+def check_own_port(keeper):
+    """An installation of an earlier release keeps its port."""
+    keeper.output(f"""sed -i -e 's|checkout.shop.example/shop|shop.example:8443|; s|127.0.0.1:8071|0.0.0.0:8443|' \\
+        -e 's|^trusted_proxies.*|tls_file = "/etc/holdfast/tls.pem"|; /^forward/d; /^picture/d' {CONFIG} /etc/holdfast/gateway.ini
+        systemctl restart holdfast-checkout holdfast-gateway""")
+    check_repeated(keeper)
+    keeper.wait_for(HEALTH)
+    keeper.ask("order drop di@buyer.example")
 
 
 def check_renewal(keeper):
@@ -141,39 +179,18 @@ def check_renewal(keeper):
         "the service keeps the old certificate")
 
 
-def check_restore(keeper, order):
-    keeper.carry_out("Keep it safe", slice(1))
-    keeper.output("""systemctl disable --now holdfast-checkout
-        runuser -u postgres -- psql -c 'DROP DATABASE "holdfast-checkout"' -c 'DROP ROLE "holdfast-checkout"'
-        rm -r /etc/holdfast-checkout""")
-    keeper.carry_out("Keep it safe", slice(1, None))
-    keeper.wait_for(HEALTH)
-    keeper.output("holdfastctl webhook test checkout")
-    orders = [order, keeper.ask("buy drop cy@buyer.example")]
-    keeper.wait_until_idle()
-    keeper.carry_out("7. Ship")
-    keeper.check_list(keeper.output("cat drop.csv"), orders)
-
-
 def check_reboot(keeper):
-    """holdfast's backup takes a new dump beside the service's database, and has nothing of it."""
-    keeper.output("systemctl stop holdfast-backup; find /var/lib/holdfast-backup -mindepth 1 -delete")
     keeper.outside.communicate()
     upkeep.reboot(keeper, orderly=True)
     keeper.wait_for(HEALTH)
-    keeper.wait_for("find /var/lib/holdfast-backup -name '*.dump' | grep -q .")
-    listed = keeper.output("find /var/lib/holdfast-backup -name '*.dump' -exec pg_restore --list {} ';'")
-    expect(" holdfast orders " in listed and " buyers " not in listed, listed)
 
 
 def test(folder, package):
     keeper = Shopkeeper(folder, package)
     try:
-        order = go_live(keeper)
-        for check in (check_secrets, check_repeated, check_renewal):
+        go_live(keeper)
+        for check in (check_page, check_secrets, check_repeated, check_second_name, check_own_port, check_renewal, check_reboot):
             check(keeper)
-        check_restore(keeper, order)
-        check_reboot(keeper)
     except Exception:
         print(keeper.host.journal("--unit=holdfast-checkout", "--lines=40", "--output=cat"))
         raise

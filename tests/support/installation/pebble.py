@@ -20,7 +20,8 @@ def start_pebble(host: hosts.Host) -> None:
     authority.issue(str(host.root / "root/pebble.pem"), str(host.root / "root/pebble.key"))
     host.write("/root/pebble.json", json.dumps(CONFIGURATION))
     # pebble caches this file for some seconds, so every name must be there before it starts.
-    host.write("/etc/hosts", f"127.0.0.1 localhost shop.example www.example\n{host.address} {host.name}\n")
+    host.write("/etc/hosts", "127.0.0.1 localhost shop.example www.example checkout.shop.example\n"
+                             f"{host.address} {host.name}\n")
     configure_certbot(host)
     done = host.run("""
         cp authority/authority.pem /etc/ssl/certs/ca-certificates.crt

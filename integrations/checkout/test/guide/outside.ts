@@ -25,7 +25,8 @@ function checkoutOf(email: string): Checkout {
 
 async function request(url: string | URL, status: number, form?: Record<string, string>, cookie = ""): Promise<Response> {
     const response = await fetch(url, {
-        redirect: "manual", headers: { cookie }, ...form && { method: "POST", body: new URLSearchParams(form) },
+        redirect: "manual", headers: { cookie, "sec-fetch-dest": "document" },
+        ...form && { method: "POST", body: new URLSearchParams(form) },
     })
     assert.equal(response.status, status, `${url.toString()}: ${await response.clone().text()}`)
     return response
@@ -79,7 +80,9 @@ async function refund(email: string): Promise<string> {
 
 async function download(url: string, email: string, sale: string): Promise<string> {
     const cookie = (await signIn(url, email)).headers.getSetCookie().map(line => line.split(";")[0]).join("; ")
-    return (await request(`${url}/${sale}.csv`, 200, undefined, cookie)).text()
+    const page = await (await request(url, 200, undefined, cookie)).text()
+    const link = find(new RegExp(`[^"]*/warehouse/${sale}\\.csv`), page)
+    return (await request(new URL(link, url), 200, undefined, cookie)).text()
 }
 
 /** Returns the balances of both modes, once every event has been accepted. */
