@@ -1,11 +1,15 @@
 // Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
 import assert from "node:assert/strict"
 import { after, before, describe, test } from "node:test"
+import { until } from "@holdfast/fixture"
+import pg from "pg"
 import type Stripe from "stripe"
+import { releaseHold } from "../src/payments/holds.js"
 import { type Payment, type Purchase, Shop } from "./support/index.js"
 import {
     alertsOf, assertOutcome, beforeExpiry, cancel, holdOf, type Outcome, recordRefund, warehouseRows,
 } from "./support/purchases.js"
+import { STAFF } from "./support/shop.js"
 
 const shop = await Shop.start({ format5: true, config: { stripe: { promotion_codes: true } } })
 after(() => shop.stop())
@@ -47,6 +51,21 @@ const lastRefund = ({ payment }: Paid): Stripe.Refund => payment.refunds.at(-1) 
 async function refund({ order }: Purchase, amount?: number, reason?: string): Promise<void> {
     await recordRefund(shop, order, { amount, reason })
     await shop.idle()
+}
+
+/** Unlike `holdOf`, this starts no process, and also finds the hold of an order that has nothing to ship. */
+async function storedHold({ checkout }: Purchase): Promise<unknown> {
+    return (await shop.query("SELECT hold FROM checkout.sessions WHERE id = $1", checkout.id))[0]?.hold
+}
+
+async function assertHold(purchase: Purchase, expected: string | null): Promise<void> {
+    await shop.idle()
+    assert.equal(await storedHold(purchase), expected)
+}
+
+function release({ checkout }: Purchase, seen: string): Promise<boolean> {
+    const pool = new pg.Pool({ connectionString: shop.postgresUrl })
+    return releaseHold(pool, checkout.id, seen).finally(() => pool.end())
 }
 
 describe("money that goes back", { concurrency: true }, () => {
@@ -92,6 +111,7 @@ describe("money that goes back", { concurrency: true }, () => {
             const paid = await buy(), lines = [{ sku: `${sale}-sandal`, quantity: 1 }]
             const { order_id } = await shop.admin.call("exchangeOrder", { path: { order: paid.order }, body: { lines } })
             await assertOutcome(shop, paid, afterRefunds(3000))
+            await assertHold(paid, null)
             await recordRefund(shop, order_id)
             await assertOutcome(shop, paid, afterRefunds(3000, 9000))
         })
@@ -109,7 +129,27 @@ describe("money that goes back", { concurrency: true }, () => {
             const paid = await buy()
             shop.stripe.once("before", "sessions.retrieve", paid.email, () => void paid.payment.refund(4000))
             await refund(paid, 4000)
-            await assertOutcome(shop, paid, afterRefunds(4000))
+            await assertOutcome(shop, paid, { ...afterRefunds(4000), alerts: 1 })
+        })
+
+        for (const [state, alerts] of [["requires_action", 0], ["insufficient_funds", 1]] as const) {
+            test(`is neither repeated nor announced to the buyer in the state ${state}`, async () => {
+                const paid = await buy()
+                paid.payment.refundsBegin = state
+                await refund(paid, 4000)
+                await assertOutcome(shop, paid, { ...afterRefunds(4000), mails: mails(0), alerts })
+                paid.payment.settleRefund(lastRefund(paid))
+                await assertOutcome(shop, paid, { ...afterRefunds(4000), alerts })
+            })
+        }
+
+        test("without units holds the parcel once it covers the discounted price of an article", async () => {
+            const paid = await buy({ 42: 1, 43: 1, sandal: 1 }, "TEN")
+            await recordRefund(shop, paid.order, { lines: [{ sku: `${sale}-43`, quantity: 1 }] })
+            await refund(paid, 8099)
+            await assertHold(paid, null)
+            await refund(paid, 1)
+            await assertHold(paid, "the price of an article has been refunded")
         })
 
         for (const [when, fault] of [["before", 500], ["before", 429], ["after", 500], ["after", "disconnect"]] as const) {
@@ -130,6 +170,21 @@ describe("money that goes back", { concurrency: true }, () => {
             await refund(paid, 500)
             paid.payment.refund()
             await assertOutcome(shop, paid, afterRefunds(2500, 500, 9000))
+        })
+
+        test("of a part holds the parcel until staff release it, and the next one holds it again", async () => {
+            const paid = await buy(), reason = "partly refunded at Stripe"
+            paid.payment.refund(11_510)
+            await shop.idle()
+            assert.equal(await holdOf(shop, paid), reason)
+            assert.equal(await release(paid, reason), true)
+            await refund(paid, 100)
+            await assertHold(paid, null)
+            paid.payment.refund(100)
+            await assertHold(paid, reason)
+            paid.payment.refund(100)
+            await assertHold(paid, `${reason} (2 times)`)
+            assert.equal(await release(paid, reason), false, "staff have not seen the last refund")
         })
 
         test("is counted beyond the first page of the list", async () => {
@@ -162,6 +217,37 @@ describe("money that goes back", { concurrency: true }, () => {
             await Promise.all([beforeExpiry(shop, purchase, () => purchase.checkout.pay()), cancel(shop, purchase.order)])
             await assertOutcome(shop, purchase, { status: "cancelled", kept: 12_000, mails: [], alerts: 1 })
             paidOtherwise += 12_000
+        })
+    })
+
+    describe("a refund that is cancelled", { concurrency: true }, () => {
+        for (const seen of [true, false]) {
+            test(`${seen ? "after" : "before"} the service has seen it is taken back, and allows later refunds`, async () => {
+                const paid = await buy()
+                if (!seen) shop.stripe.once("after", "refunds.create", paid.email, () => {
+                    paid.payment.cancelRefund(lastRefund(paid))
+                    return 418 // nothing retries this status with the same key
+                })
+                paid.payment.refundsBegin = "requires_action"
+                await refund(paid)
+                if (seen) paid.payment.cancelRefund(lastRefund(paid))
+                await assertOutcome(shop, paid, { ...afterRefunds(), refunds: [12_000], alerts: 1 })
+                assert.doesNotMatch(alertsOf(shop, paid).join(), /failed|other means/)
+                assert.equal(await release(paid, "a refund was cancelled"), true)
+                paid.payment.refundsBegin = "succeeded"
+                await refund(paid, 1000)
+                await assertOutcome(shop, paid, { ...afterRefunds(1000), refunds: [12_000, 1000], alerts: 1 })
+                await assertHold(paid, null)
+            })
+        }
+
+        test("leaves a rejected payment to the staff", async () => {
+            const paid = await payCancelled(() => undefined), outcome = { status: "cancelled" as const, alerts: 1 }
+            await shop.idle()
+            paid.payment.cancelRefund(lastRefund(paid))
+            await assertOutcome(shop, paid, { ...outcome, kept: 12_000, refunds: [12_000], mails: ["refunded"] })
+            paid.payment.refund() // as the mail advises
+            await assertOutcome(shop, paid, { ...outcome, kept: 0, refunds: [12_000, 12_000], mails: ["refunded", "refunded"] })
         })
     })
 
@@ -210,6 +296,7 @@ describe("money that goes back", { concurrency: true }, () => {
             shop.stripe.once("before", "refunds.create", paid.email, () => 400)
             await refund(paid, 3000)
             await assertOutcome(shop, paid, { ...afterRefunds(), refunded: 3000, alerts: 1 })
+            await assertHold(paid, "Stripe has not made a recorded refund")
             paid.payment.refund(3000) // as the mail advises
             await assertOutcome(shop, paid, { ...afterRefunds(3000), alerts: 1 })
         })
@@ -270,6 +357,38 @@ describe("money that goes back", { concurrency: true }, () => {
                 await assertOutcome(shop, paid, { ...returned, ...end === "won" && { refunds: [12_000], mails: ["refunded"] } })
             })
         }
+
+        for (const end of ["won", "lost"] as const) test(`that is ${end} and reinstates 90 of 120 counts as 30`, async () => {
+            const paid = await buy(), dispute = paid.payment.dispute()
+            await shop.idle()
+            paid.payment.closeDispute(dispute, end, 9000)
+            await assertOutcome(shop, paid, { status: "paid", refunded: 3000, kept: 9000, mails: mails(0) })
+            await assertHold(paid, "a dispute has returned money to the buyer")
+        })
+
+        test("without a balance transaction holds the parcel, and counts once it is lost", async () => {
+            const paid = await buy(), dispute = paid.payment.inquire()
+            await assertHold(paid, "the buyer's bank has opened an inquiry")
+            assert.equal(await release(paid, "the buyer's bank has opened an inquiry"), true)
+            paid.payment.advanceDispute(dispute, "warning_under_review")
+            await assertHold(paid, null)
+            paid.payment.advanceDispute(dispute, "needs_response")
+            await assertHold(paid, "the payment is disputed")
+            paid.payment.closeDispute(dispute, "lost")
+            await assertOutcome(shop, paid, WITHDRAWN)
+        })
+
+        test("gives the reason chargeback only to the totals that it has changed", async () => {
+            const paid = await buy(), dispute = paid.payment.dispute(5000)
+            await shop.idle()
+            paid.payment.closeDispute(dispute, "won", 4000)
+            await shop.idle()
+            paid.payment.refund(500)
+            await shop.idle()
+            const { refunds } = await shop.admin.call("getOrderPayments", { path: { order: paid.order } })
+            assert.deepEqual(refunds.map(({ amount, reason }) => [amount, reason]),
+                [[5000, "chargeback"], [-4000, "chargeback"], [500, "refund"]])
+        })
 
         test("that is won leaves an earlier refund as it is", async () => {
             const paid = await buy()
@@ -360,6 +479,38 @@ describe("from data format 6 on, a refund that states units and money", { concur
         }
         assert.deepEqual(await toShip(paid), [])
     })
+})
+
+test("if both sides refund while the service is down, staff are asked whether the buyer is to get both", async () => {
+    const [less, more, whole] = await Promise.all([buy(), buy(), buy()])
+    await shop.service.kill()
+    for (const [paid, atStripe] of [[less, 2000], [more, 5000], [whole, 12_000]] as const) {
+        await recordRefund(shop, paid.order, { amount: 3000 })
+        paid.payment.refund(atStripe)
+    }
+    await shop.service.start()
+    await assertOutcome(shop, less, { ...afterRefunds(2000, 1000), alerts: 1 })
+    await assertOutcome(shop, more, { ...afterRefunds(5000), alerts: 1 })
+    await assertOutcome(shop, whole, afterRefunds(12_000))
+    assert.match(alertsOf(shop, less).join(), /to get both.*Amount: €20\.00/s)
+    assert.match(alertsOf(shop, more).join(), /to get both.*Amount: €30\.00/s)
+    await refund(less, 2000) // as the mail advises
+    await assertOutcome(shop, less, { ...afterRefunds(2000, 1000, 2000), alerts: 1 })
+})
+
+test("without the permission to refund, only the staff get a mail, and the refund follows once it is granted", async () => {
+    const paid = await buy()
+    const grant = shop.stripe.hook({ before: ({ operation }) => operation === "refunds.create" ? 403 : undefined })
+    try {
+        await recordRefund(shop, paid.order)
+        await until("the staff's mail", () => shop.mail.to(STAFF, "staff").some(mail => mail.text.includes("lacks a permission")))
+        assert.equal(await storedHold(paid), "Stripe has not made a recorded refund")
+        assert.deepEqual([paid.payment.balance, shop.mail.to(paid.email, "refunded")], [12_000, []])
+    } finally {
+        grant()
+    }
+    await assertOutcome(shop, paid, afterRefunds(12_000))
+    await assertHold(paid, null)
 })
 
 test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced({ EUR: paidOtherwise }))

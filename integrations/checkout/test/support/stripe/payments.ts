@@ -1,4 +1,10 @@
-// The money of the account: charges, refunds, disputes and the balance.
+// The money of the account: charges, refunds, disputes and the balance. The comments name these sources:
+//   [types]      Refunds.d.ts, Disputes.d.ts and BalanceTransactions.d.ts of the package stripe
+//   [refunds]    https://docs.stripe.com/refunds
+//   [cancel]     https://docs.stripe.com/api/refunds/cancel
+//   [disputes]   https://docs.stripe.com/disputes/how-disputes-work
+//   [prevented]  https://docs.stripe.com/changelog/basil/2025-08-27/add-preventions-to-dispute
+//   [assumed]    The types allow it, but no source says when it happens.
 import type Stripe from "stripe"
 import { format, step } from "./currencies.js"
 import { ApiError, find } from "./errors.js"
@@ -10,14 +16,38 @@ export type Emit = (event: Stripe.Event, email: string | null) => void
 
 const DISPUTE_FEE = 2000
 
+/** Every status of a dispute [types], with those that can follow it [assumed]. */
+const DISPUTE_STEPS: Record<string, Stripe.Dispute.Status[]> = {
+    warning_needs_response: ["warning_under_review", "warning_closed", "needs_response", "prevented"],
+    warning_under_review: ["warning_closed", "needs_response"],
+    warning_closed: [],
+    needs_response: ["under_review", "won", "lost"],
+    under_review: ["won", "lost", "appeal_needs_response"],
+    appeal_needs_response: ["appeal_under_review", "lost"],
+    appeal_under_review: ["won", "lost"],
+    won: [],
+    lost: ["won", "appeal_needs_response"],
+    prevented: [],
+}
+
+/** How a refund can begin [types]. Without enough balance, that of a card is pending and any other fails [refunds]. */
+const REFUND_BEGINNINGS = {
+    succeeded: { status: "succeeded" },
+    pending: { status: "pending", pending_reason: "processing" },
+    insufficient_funds: { status: "pending", pending_reason: "insufficient_funds" },
+    requires_action: { status: "requires_action", next_action: { type: "display_details" } },
+} satisfies Record<string, Partial<Stripe.Refund>>
+
 /** A PaymentIntent with all that belongs to it. Its methods are what banks and the dashboard do. */
 export class Payment {
     charge: Stripe.Charge | undefined
     readonly refunds: Stripe.Refund[] = []
     readonly disputes: Stripe.Dispute[] = []
     readonly transactions: Stripe.BalanceTransaction[] = []
-    /** How new refunds begin. `pending` ones wait for `settleRefund` or `failRefund`. */
-    refundsBegin: "succeeded" | "pending" = "succeeded"
+    /** Refunds that do not begin as succeeded wait for `settleRefund`, `failRefund` or `cancelRefund`. */
+    refundsBegin: keyof typeof REFUND_BEGINNINGS = "succeeded"
+    /** If the account has another currency, a dispute's balance transactions are converted at the day's rate [types]. */
+    conversion: { currency: string, rate: number } | undefined
 
     constructor(readonly intent: Stripe.PaymentIntent, readonly email: string | null, private readonly announce: Emit) {}
 
@@ -86,30 +116,32 @@ export class Payment {
             throw new ApiError(400, `The amount must be evenly divisible by ${step(charge.currency)}.`, { param: "amount" })
         }
         const refund = newRefund(charge, amount, given)
-        refund.status = this.refundsBegin
+        Object.assign(refund, REFUND_BEGINNINGS[this.refundsBegin])
         refund.balance_transaction = this.book(refund, "refund", -amount).id
         this.refunds.push(refund)
         this.countRefunded(amount)
         this.emit({ ...envelope(), type: "refund.created", data: { object: refund } })
         this.emit({ ...envelope(), type: "charge.refunded", data: { object: charge } })
+        if (this.refundsBegin === "insufficient_funds" && charge.payment_method_details?.type !== "card") {
+            this.failRefund(refund, "insufficient_funds")
+        }
         return refund
     }
 
     settleRefund(refund: Stripe.Refund): void {
-        if (refund.status !== "pending") throw new Error(`${refund.id} is ${refund.status}`)
-        refund.status = "succeeded"
-        this.refundUpdated(refund)
+        if (refund.status !== "pending" && refund.status !== "requires_action") throw new Error(`${refund.id} is ${refund.status}`)
+        this.updateRefund(refund, "succeeded")
     }
 
-    /** The money comes back to the shop. This can happen to a refund that had succeeded, too. */
+    /** The money comes back to the shop [types]. This can happen to a refund that had succeeded, too. */
     failRefund(refund: Stripe.Refund, reason = "expired_or_canceled_card"): void {
-        if (refund.status === "failed") throw new Error(`${refund.id} has failed already`)
-        refund.status = "failed"
-        refund.failure_reason = reason
-        refund.failure_balance_transaction = this.book(refund, "refund_failure", refund.amount).id
-        this.countRefunded(-refund.amount)
-        this.refundUpdated(refund)
+        this.reverseRefund(refund, "failed", reason)
         this.emit({ ...envelope(), type: "refund.failed", data: { object: refund } })
+    }
+
+    /** Staff cancel a recent card refund [refunds], or one that requires action. It gets the fields of a failure [cancel]. */
+    cancelRefund(refund: Stripe.Refund): void {
+        this.reverseRefund(refund, "canceled", "merchant_request")
     }
 
     /** The bank asks; no money moves. Without an amount, it is about all that has not been refunded for good. */
@@ -119,7 +151,7 @@ export class Payment {
         return dispute
     }
 
-    /** A chargeback: the money is withdrawn at once. */
+    /** A chargeback: the money is withdrawn immediately, with a fee [disputes]. */
     dispute(amount?: number): Stripe.Dispute {
         const dispute = this.openDispute(amount)
         this.withdraw(dispute, "charge.dispute.created")
@@ -131,15 +163,48 @@ export class Payment {
         this.withdraw(inquiry, "charge.dispute.updated")
     }
 
-    closeDispute(dispute: Stripe.Dispute, status: "won" | "lost" | "warning_closed"): void {
-        if (dispute.status !== (status === "warning_closed" ? "warning_needs_response" : "needs_response")) {
-            throw new Error(`${dispute.id} is ${dispute.status}`)
-        }
-        dispute.status = status
-        dispute.is_charge_refundable = status !== "lost"
-        if (status === "won") dispute.balance_transactions.push(this.book(dispute, "adjustment", dispute.amount))
+    /** A step that moves no money: evidence, an appeal, or a chargeback without a balance transaction [assumed]. */
+    advanceDispute(dispute: Stripe.Dispute, status: Stripe.Dispute.Status): void {
+        this.setStatus(dispute, status)
+        this.emit({ ...envelope(), type: "charge.dispute.updated", data: { object: dispute } })
+    }
+
+    /** Money is `reinstated` by another balance transaction [types]. It can be a part, whether won or lost [assumed]. */
+    closeDispute(
+        dispute: Stripe.Dispute, status: "won" | "lost" | "warning_closed", reinstated = status === "won" ? dispute.amount : 0,
+    ): void {
+        this.setStatus(dispute, status)
+        if (reinstated > 0) this.bookDispute(dispute, reinstated)
+        // The shop loses the money even if the dispute lists no transaction [assumed].
+        if (status === "lost" && dispute.balance_transactions.length === 0) this.book(dispute, "adjustment", -dispute.amount)
         this.emit({ ...envelope(), type: "charge.dispute.closed", data: { object: dispute } })
-        if (status === "won") this.emit({ ...envelope(), type: "charge.dispute.funds_reinstated", data: { object: dispute } })
+        if (reinstated > 0) this.emit({ ...envelope(), type: "charge.dispute.funds_reinstated", data: { object: dispute } })
+    }
+
+    /** A dispute is blocked or resolved before it becomes a chargeback [prevented]. A resolution pays the buyer [assumed]. */
+    prevent(case_type: "block" | "resolution"): void {
+        const dispute = this.openDispute()
+        this.setStatus(dispute, "prevented")
+        dispute.is_charge_refundable = case_type === "block"
+        dispute.payment_method_details =
+            { type: "card", card: { brand: "visa", network: "visa", case_type, network_reason_code: null } }
+        if (case_type === "resolution") this.bookDispute(dispute, -dispute.amount)
+        this.emit({ ...envelope(), type: "charge.dispute.created", data: { object: dispute } })
+    }
+
+    private setStatus(dispute: Stripe.Dispute, status: Stripe.Dispute.Status): void {
+        if (!DISPUTE_STEPS[dispute.status]?.includes(status)) throw new Error(`${dispute.id} is ${dispute.status}`)
+        dispute.status = status
+        dispute.is_charge_refundable = status === "won" || status.startsWith("warning_")
+    }
+
+    /** `balance` stays in the payment's currency. */
+    private bookDispute(dispute: Stripe.Dispute, amount: number, fee = 0): void {
+        const booked = this.book(dispute, "adjustment", amount, fee)
+        if (!this.conversion) return void dispute.balance_transactions.push(booked)
+        const { currency, rate } = this.conversion
+        dispute.balance_transactions.push(
+            { ...newTransaction({ id: dispute.id, currency }, "adjustment", Math.round(amount * rate), fee), exchange_rate: rate })
     }
 
     private openDispute(amount?: number): Stripe.Dispute {
@@ -155,14 +220,24 @@ export class Payment {
         for (const refund of this.refunds) {
             if (refund.status === "pending") this.failRefund(refund, "charge_for_pending_refund_disputed")
         }
-        dispute.status = "needs_response"
-        dispute.is_charge_refundable = false
-        dispute.balance_transactions.push(this.book(dispute, "adjustment", -dispute.amount, DISPUTE_FEE))
+        this.setStatus(dispute, "needs_response")
+        this.bookDispute(dispute, -dispute.amount, DISPUTE_FEE)
         this.emit({ ...envelope(), type, data: { object: dispute } })
         this.emit({ ...envelope(), type: "charge.dispute.funds_withdrawn", data: { object: dispute } })
     }
 
-    private refundUpdated(refund: Stripe.Refund): void {
+    private reverseRefund(refund: Stripe.Refund, status: "failed" | "canceled", reason: string): void {
+        if (refund.failure_reason) throw new Error(`${refund.id} is ${refund.status}`)
+        refund.failure_reason = reason
+        refund.failure_balance_transaction = this.book(refund, "refund_failure", refund.amount).id
+        this.countRefunded(-refund.amount)
+        this.updateRefund(refund, status)
+    }
+
+    private updateRefund(refund: Stripe.Refund, status: string): void {
+        refund.status = status
+        delete refund.pending_reason
+        delete refund.next_action
         this.emit({ ...envelope(), type: "refund.updated", data: { object: refund } })
         this.emit({ ...envelope(), type: "charge.refund.updated", data: { object: refund } })
     }

@@ -1,0 +1,178 @@
+/**
+ * Decides what to report, refund, hold and tell the staff about one payment. It does no I/O; refunds.ts executes the plans.
+ *
+ * The service keeps no ledger. It first tells holdfast the total that has gone back according to Stripe. Whatever
+ * holdfast then has beyond that total is still owed to the buyer. Amounts are in holdfast's minor units.
+ */
+import type { Schemas } from "@holdfast/client"
+import type { Hold } from "./holds.js"
+import type { Problem } from "./refund-advice.js"
+import { sum, type Dispute, type Refund } from "./refund-states.js"
+
+export interface Money {
+    paid: number
+    refunds: Refund[]
+    disputes: Dispute[]
+    /** What the shop has refunded without Stripe. */
+    manual: number
+    /** Stripe has refused a refund of this payment. */
+    refused: boolean
+}
+
+/** What holdfast says about the payment. */
+export type Standing =
+    | Accepted
+    /** It is on the list of payments to refund. */
+    | { is: "rejected" }
+    /** It has paid no order, and somebody has taken it off that list. */
+    | { is: "marked" }
+    /** Its order is lost, and staff may have shipped it. */
+    | { is: "lost" }
+    /** Its order is gone, and old enough to have been pruned. */
+    | { is: "pruned" }
+
+interface Accepted {
+    is: "accepted"
+    order: Schemas["Order"]
+    /** Of the order that has the units, which is another one after an exchange. */
+    lines: Schemas["Order"]["lines"]
+    /** The sum of all refunds that the shop has ever recorded for Stripe to execute. */
+    recorded: number
+}
+
+/** Staff get one mail for each `occasion` of a problem, unless its amount is 0 or less. */
+export interface Alert {
+    problem: Problem
+    amount: number
+    occasion?: string
+}
+
+export interface Plan {
+    /** The amount to refund now. */
+    refund: number
+    alerts: Alert[]
+    holds: Hold[]
+}
+
+export interface Report {
+    total: number
+    reason: "refund" | "chargeback"
+    disputed: number
+    refundIds: string[]
+}
+
+const inState = (money: Money, ...states: Refund["state"][]) => money.refunds.filter(refund => states.includes(refund.state))
+const effective = (money: Money) => inState(money, "sent", "waiting", "unfunded")
+const own = (refunds: Refund[]) => refunds.filter(refund => refund.own)
+const madeAtStripe = (money: Money) => effective(money).filter(refund => !refund.own)
+const totalOf = (money: Money) => Math.min(sum(effective(money)) + sum(money.disputes) + money.manual, money.paid)
+const restOf = (money: Money) => money.paid - totalOf(money)
+
+/** The totals to report, in this order. docs/guides/payments.md explains why their reasons matter. */
+export function planReports(money: Money, last: Report | null): Report[] {
+    const total = totalOf(money)
+    const disputed = sum(money.disputes)
+    // holdfast takes a recorded refund back only if it has seen it executed. Otherwise the service would make it again.
+    const unseen = sum(own(inState(money, "cancelled")).filter(refund => !last?.refundIds.includes(refund.id)))
+    // An unchanged total has an effect only if holdfast has lost it in a restore, and then the dispute is new to holdfast.
+    const byDispute = disputed !== (last?.disputed ?? 0) || disputed > 0 && total === last?.total
+    const report: Report =
+        { total, reason: byDispute ? "chargeback" : "refund", disputed, refundIds: money.refunds.map(refund => refund.id) }
+    if (unseen === 0) return [report]
+    return [{ ...report, total: Math.min(total + unseen, money.paid) }, { ...report, reason: "refund" }]
+}
+
+/** The holds that follow from Stripe's state alone. */
+export function holdsAtStripe(money: Money): Hold[] {
+    const each = (items: { id: string }[], reason: string) => items.map(({ id }) => ({ cause: `${id} ${reason}`, reason }))
+    return [
+        // After these two, the order is paid again, although its buyer may no longer expect it.
+        ...each(inState(money, "failed"), "a refund has failed"),
+        ...each(inState(money, "cancelled"), "a refund was cancelled"),
+        // Stripe does not know which units a refund is for.
+        ...each(restOf(money) > 0 ? madeAtStripe(money) : [], "partly refunded at Stripe"),
+        ...money.disputes.flatMap(dispute => dispute.hold ? each([dispute], dispute.hold) : []),
+    ]
+}
+
+/** Why the service must not refund. After a failure or a refusal, staff may have paid the buyer by other means. */
+function obstacleOf(money: Money): Problem | undefined {
+    if (money.disputes.some(dispute => dispute.blocksRefunds)) return "disputed"
+    if (inState(money, "failed").length > 0) return "failed"
+    if (money.refused) return "refused"
+}
+
+/** `promised` is all that Stripe is meant to refund. A chargeback or a failure can hide a part of it from `owed`. */
+function blocked(money: Money, problem: Problem, owed: number, promised: number): Alert {
+    const failed = sum(inState(money, "failed"))
+    return { problem, amount: Math.max(owed, promised - sum(effective(money)), failed), occasion: `${promised} ${failed}` }
+}
+
+function alertsForEach(money: Money, state: "cancelled" | "unfunded"): Alert[] {
+    return inState(money, state).map(({ id, amount }) => ({ problem: state, amount, occasion: id }))
+}
+
+/** Whether the shop has recorded enough refunds without units to cover a unit that is still to be shipped. */
+function coversUnit(money: Money, { order, lines }: Accepted): boolean {
+    const units = lines.map(line => ({ price: line.unit_price, count: line.quantity - (line.refunded ?? 0) }))
+        .filter(({ price, count }) => price > 0 && count > 0)
+    const discounted = order.goods_amount + sum((order.extras ?? []).filter(extra => extra.amount < 0))
+    const share = discounted / order.goods_amount
+    const takenBack = Math.max(order.goods_amount - units.reduce((total, unit) => total + unit.price * unit.count, 0), 0)
+    const withoutUnits = order.refunded_amount - sum(madeAtStripe(money)) - sum(money.disputes) - Math.floor(takenBack * share)
+    return withoutUnits > 0 && units.some(({ price }) => withoutUnits >= Math.floor(price * share))
+}
+
+function planAccepted(money: Money, standing: Accepted): Plan {
+    const { order, recorded } = standing
+    const owed = Math.max(order.refunded_amount - totalOf(money), 0)
+    const holds: Hold[] = []
+    const alerts = alertsForEach(money, "cancelled")
+    if (owed > 0) holds.push({ cause: `owed ${recorded}`, reason: "Stripe has not made a recorded refund" })
+    if (order.status === "paid" && coversUnit(money, standing)) {
+        holds.push({ cause: `covered ${recorded + money.manual}`, reason: "the price of an article has been refunded" })
+    }
+    if (order.status === "paid" && order.amount !== money.paid) alerts.push({ problem: "differs", amount: money.paid })
+
+    const obstacle = obstacleOf(money)
+    if (obstacle) {
+        alerts.push(blocked(money, obstacle, owed, recorded - sum(own(inState(money, "cancelled")))))
+        return { refund: 0, alerts, holds }
+    }
+    // holdfast counts money that goes back at Stripe towards a recorded refund that the service has not made yet.
+    const overlap = Math.min(recorded - sum(own(money.refunds)) - owed, sum(madeAtStripe(money)) + sum(money.disputes))
+    alerts.push({ problem: "overlap", amount: Math.min(overlap, restOf(money) - owed), occasion: String(overlap) })
+    return { refund: owed, alerts, holds }
+}
+
+function planStanding(money: Money, standing: Standing): Partial<Plan> {
+    const rest = restOf(money)
+    const obstacle = obstacleOf(money)
+    const cancelled = inState(money, "cancelled").length
+    switch (standing.is) {
+    case "accepted":
+        return planAccepted(money, standing)
+    case "rejected":
+        if (obstacle) return { alerts: [blocked(money, obstacle, rest, money.paid - sum(money.disputes))] }
+        if (cancelled > 0) return { alerts: [{ problem: "kept", amount: rest, occasion: String(cancelled) }] }
+        return { refund: rest }
+    case "marked":
+        // In these cases, staff were asked to settle the payment themselves.
+        if (obstacle || cancelled > 0) return {}
+        return { alerts: [{ problem: "marked", amount: rest }] }
+    case "lost":
+        return { alerts: [{ problem: "lost", amount: rest }] }
+    case "pruned":
+        return {}
+    }
+}
+
+/** `standing` must have been read after the reports of `planReports`. */
+export function planRefund(money: Money, standing: Standing): Plan {
+    const { refund = 0, alerts = [], holds = [] } = planStanding(money, standing)
+    return {
+        refund,
+        alerts: [...alerts, ...alertsForEach(money, "unfunded")].filter(alert => alert.amount > 0),
+        holds: [...holds, ...holdsAtStripe(money)],
+    }
+}

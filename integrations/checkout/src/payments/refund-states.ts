@@ -1,0 +1,97 @@
+/** What each state of Stripe's refunds and disputes means. The results have holdfast's minor units. */
+import type Stripe from "stripe"
+import { fromStripe } from "./currency.js"
+
+/** The metadata of the refunds that the service makes. */
+export const OWN_REFUND = { holdfast_refund: "true" }
+
+export interface Refund {
+    id: string
+    amount: number
+    /** The service has made it. Otherwise somebody has made it at Stripe. */
+    own: boolean
+    /** A refund is `waiting` for the buyer's bank details, or `unfunded` until the shop's balance covers it. */
+    state: "sent" | "waiting" | "unfunded" | "failed" | "cancelled"
+}
+
+export interface Dispute {
+    id: string
+    /** What it has taken from the shop so far, without fees. */
+    amount: number
+    blocksRefunds: boolean
+    hold: string | undefined
+}
+
+const REFUND_STATES: Record<string, Refund["state"]> = {
+    succeeded: "sent",
+    pending: "sent",
+    requires_action: "waiting",
+    failed: "failed",
+    canceled: "cancelled",
+}
+
+interface DisputeRule {
+    /** Without this, the order is on hold only if the dispute has taken money. */
+    hold?: string
+    /** Without this, refunds are blocked only if the dispute has taken money and Stripe forbids them. */
+    blocksRefunds?: true
+    /** The money is gone even if no balance transaction shows it. */
+    lost?: true
+}
+
+const INQUIRY: DisputeRule = { hold: "the buyer's bank has opened an inquiry" }
+const CHARGEBACK: DisputeRule = { hold: "the payment is disputed", blocksRefunds: true }
+
+const DISPUTE_RULES: Record<string, DisputeRule> = {
+    warning_needs_response: INQUIRY,
+    warning_under_review: INQUIRY,
+    warning_closed: {},
+    needs_response: CHARGEBACK,
+    under_review: CHARGEBACK,
+    appeal_needs_response: CHARGEBACK,
+    appeal_under_review: CHARGEBACK,
+    won: {},
+    lost: { lost: true },
+    prevented: { hold: "the buyer has tried to dispute the payment" },
+}
+
+export function sum(items: { amount: number }[]): number {
+    return items.reduce((total, item) => total + item.amount, 0)
+}
+
+/** A refund with an unknown status counts as waiting, so it is neither repeated nor announced to the buyer. */
+export function parseRefund(refund: Stripe.Refund, unmarkedUntil: Date | null): Refund {
+    const unfunded = refund.status === "pending" && refund.pending_reason === "insufficient_funds"
+    return {
+        id: refund.id,
+        amount: fromStripe(refund.amount, refund.currency),
+        own: Boolean(refund.metadata?.holdfast_refund) || refund.created * 1000 <= (unmarkedUntil?.getTime() ?? 0),
+        state: unfunded ? "unfunded" : REFUND_STATES[refund.status ?? ""] ?? "waiting",
+    }
+}
+
+/** In Stripe's units of the payment's currency. Balance transactions have the account's currency, each at its own rate. */
+function amountTaken(dispute: Stripe.Dispute, rule: DisputeRule): number {
+    if (!dispute.balance_transactions.some(({ amount }) => amount < 0)) return rule.lost ? dispute.amount : 0
+    let taken = 0
+    let roundingError = 0
+    for (const { amount, currency, exchange_rate: rate } of dispute.balance_transactions) {
+        if (amount !== 0 && !rate && currency !== dispute.currency) return dispute.status === "won" ? 0 : dispute.amount
+        taken -= amount / (rate ?? 1)
+        if (rate) roundingError += 1 / rate
+    }
+    if (taken <= roundingError) return 0
+    return taken >= dispute.amount - roundingError ? dispute.amount : taken
+}
+
+/** A dispute with an unknown status counts as an open chargeback. */
+export function parseDispute(dispute: Stripe.Dispute): Dispute {
+    const rule = DISPUTE_RULES[dispute.status] ?? CHARGEBACK
+    const amount = fromStripe(amountTaken(dispute, rule), dispute.currency)
+    return {
+        id: dispute.id,
+        amount,
+        blocksRefunds: rule.blocksRefunds ?? (amount > 0 && !dispute.is_charge_refundable),
+        hold: rule.hold ?? (amount > 0 ? "a dispute has returned money to the buyer" : undefined),
+    }
+}

@@ -1,0 +1,79 @@
+// Every state of a dispute, and the cases of refunds that need no running shop.
+import assert from "node:assert/strict"
+import { test } from "node:test"
+import { planReports } from "../src/payments/refund-plan.js"
+import { parseDispute, parseRefund } from "../src/payments/refund-states.js"
+import { type Payment, Payments } from "./support/stripe/payments.js"
+
+const newPayment = (currency = "eur") => new Payments(() => undefined).chargeForeign(12_000, currency)
+
+function assertDispute(payment: Payment, expected: { amount: number, held: boolean, blocksRefunds: boolean }): void {
+    const dispute = payment.disputes.at(-1)!, { amount, hold, blocksRefunds } = parseDispute(dispute)
+    assert.deepEqual({ amount, held: hold !== undefined, blocksRefunds }, expected, dispute.status)
+    assert.equal(payment.balance, 12_000 - amount)
+}
+
+const OVER = { amount: 0, held: false, blocksRefunds: false }
+const WARNED = { amount: 0, held: true, blocksRefunds: false }
+const TAKEN = { amount: 12_000, held: true, blocksRefunds: true }
+
+test("an inquiry holds the parcel until it is closed", () => {
+    const payment = newPayment(), inquiry = payment.inquire()
+    assertDispute(payment, WARNED)
+    payment.advanceDispute(inquiry, "warning_under_review")
+    assertDispute(payment, WARNED)
+    payment.closeDispute(inquiry, "warning_closed")
+    assertDispute(payment, OVER)
+})
+
+test("a chargeback counts until the money is reinstated, also after an appeal", () => {
+    const payment = newPayment(), dispute = payment.dispute()
+    assertDispute(payment, TAKEN)
+    for (const status of ["under_review", "lost", "appeal_needs_response", "appeal_under_review"] as const) {
+        payment.advanceDispute(dispute, status)
+        assertDispute(payment, TAKEN)
+    }
+    payment.closeDispute(dispute, "won")
+    assertDispute(payment, OVER)
+})
+
+test("a prevented dispute holds the parcel, and counts if it has taken the money", () => {
+    const payment = newPayment()
+    payment.prevent("block")
+    assertDispute(payment, WARNED)
+    payment.prevent("resolution")
+    assertDispute(payment, TAKEN)
+})
+
+test("a status that Stripe adds later is neither shipped nor announced", () => {
+    const payment = newPayment()
+    payment.inquire().status = "arbitration"
+    assertDispute(payment, { ...WARNED, blocksRefunds: true })
+    assert.equal(parseRefund({ ...payment.refund(), status: "queued" }, null).state, "waiting")
+})
+
+test("a changed exchange rate does not look like a partial win, and a partial win is converted back", () => {
+    for (const [first, second, reinstated] of [[0.08713, 0.08129, 12_000], [1.2, 1.1, 9000]] as const) {
+        const payment = newPayment("sek")
+        payment.conversion = { currency: "usd", rate: first }
+        const dispute = payment.dispute()
+        assertDispute(payment, TAKEN)
+        payment.conversion.rate = second
+        payment.closeDispute(dispute, "won", reinstated)
+        assertDispute(payment, reinstated === 12_000 ? OVER : { ...WARNED, amount: 3000 })
+    }
+})
+
+test("only refunds from before the upgrade count as the service's own without its mark", () => {
+    const refund = newPayment().refund(), created = refund.created * 1000
+    assert.deepEqual([new Date(created + 1000), new Date(created - 1000), null].map(time => parseRefund(refund, time).own),
+        [true, false, false])
+})
+
+test("during a dispute, a total that a refund has changed is a refund, but a restored cluster learns of the dispute", () => {
+    const money = { paid: 12_000, refunds: [], disputes: [parseDispute(newPayment().dispute(5000))], manual: 0, refused: false }
+    const [disputed] = planReports(money, null)
+    const [refunded] = planReports({ ...money, manual: 700 }, disputed!)
+    const [repeated] = planReports({ ...money, manual: 700 }, refunded!)
+    assert.deepEqual([disputed?.reason, refunded?.reason, repeated?.reason], ["chargeback", "refund", "chargeback"])
+})
