@@ -12,8 +12,3 @@ export function normalizeAddress(text: string): string | undefined {
     const ascii = domainToASCII(domain), address = `${local}@${ascii}`
     return address.length <= LENGTH_MAX && LOCAL_PART.test(local) && DOMAIN.test(ascii) ? address : undefined
 }
-
-/** What the limit on sign-in mails counts. All +tags of an address share a limit, but cannot use up that of the address. */
-export function mailboxOf(address: string): string {
-    return address.replace(/\+[^@]*@/, "+@")
-}

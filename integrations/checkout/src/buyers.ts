@@ -1,7 +1,6 @@
-/** Buyers, the mailed links with which they sign in, and the erasure of both. holdfast knows a buyer only by a random ID. */
+/** Buyers, and the mailed links with which they sign in. holdfast knows a buyer only by a random ID. */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto"
-import { mailboxOf } from "./address.js"
-import { lockUntilCommit, serialized, type Queryable } from "./database.js"
+import { prepared, type Queryable } from "./database.js"
 import { queueMail } from "./mail/queue.js"
 import type { Service } from "./service.js"
 import type { Language } from "./words/index.js"
@@ -15,7 +14,7 @@ export interface Buyer {
 export interface Link {
     id: string
     email: string
-    /** Null for the warehouse. */
+    /** Null for staff. */
     sale_id: string | null
     language: Language
 }
@@ -44,6 +43,13 @@ export async function findBuyer(db: Queryable, userId: string): Promise<Buyer | 
     return (await db.query<Buyer>("SELECT user_id, email, language FROM checkout.buyers WHERE user_id = $1", [userId])).rows[0]
 }
 
+/** The buyer with the address that a browser has verified. A cookie that names none was issued for their first address. */
+export async function findVerifiedBuyer(db: Queryable, userId: string, email: string | undefined): Promise<Buyer | undefined> {
+    return (await db.query<Buyer>(prepared(
+        "SELECT user_id, coalesce($2, first_email, email) AS email, language FROM checkout.buyers WHERE user_id = $1",
+        [userId, email]))).rows[0]
+}
+
 export function linkUrl(service: Service, id: string): string {
     return `${service.config.url}/link?token=${seal(service, "link", id)}`
 }
@@ -55,45 +61,64 @@ export async function createLink(db: Queryable, link: Omit<Link, "id">, expiresA
     return rows[0]!.id
 }
 
-/**
- * Queues a sign-in mail, and returns false if the address or the client has had too many within an hour.
- * An address that is not `admitted` gets no mail but counts all the same, so that the response does not reveal the list.
- */
-export async function requestLink(service: Service, link: Omit<Link, "id">, client: string, admitted: boolean):
-    Promise<boolean> {
+export interface LinkRequest extends Omit<Link, "id"> {
+    client: string
+    /** An address that is not admitted gets no mail but counts all the same, so that the response does not reveal the list. */
+    admitted: boolean
+    /** How long the mail is expected to wait. The link is valid for that much longer. */
+    waitSeconds: number
+}
+
+/** All other spellings of a mailbox share one limit, so that they cannot use up that of its plain address. */
+const REQUEST_LINK = `
+    WITH request AS MATERIALIZED (
+        SELECT counted, CASE WHEN of_mailbox >= $8 THEN 'address' WHEN of_client >= $9 THEN 'client' END AS reached
+        FROM checkout.mailbox_of($1) AS plain,
+             coalesce($4, CASE WHEN plain = $1 THEN plain ELSE replace(plain, '@', '+@') END) AS counted,
+             checkout.count_links(counted, $5)),
+    link AS (
+        INSERT INTO checkout.links (email, sale_id, language, mailbox, client, expires_at, used)
+        SELECT $1, $2, $3, counted, $5, now() + $6 * interval '1 second', $7 FROM request WHERE reached IS NULL RETURNING id)
+    SELECT reached, (SELECT id FROM link) FROM request`
+
+/** Queues a sign-in mail, or returns which limit per hour has been reached. */
+export async function requestLink(service: Service, request: LinkRequest): Promise<"address" | "client" | undefined> {
+    const { email, sale_id, language, client, admitted, waitSeconds } = request
     // Requests that send no mail must not use up the limit of an address that would get one.
-    const mailbox = link.sale_id === null ? `warehouse ${link.email}`
-        : service.members.required ? link.email : mailboxOf(link.email)
-    const accepted = await serialized(service.db, `client ${client}`, async db => {
-        await lockUntilCommit(db, `mailbox ${mailbox}`)
-        const { rows: [row] } = await db.query<{ id: string }>(`
-            INSERT INTO checkout.links (email, sale_id, language, mailbox, client, expires_at, used)
-            SELECT $1, $2, $3, $4, $5, now() + $6 * interval '1 minute', $7
-            WHERE (SELECT count(*) FROM checkout.links WHERE mailbox = $4 AND created_at > now() - interval '1 hour') < $8
-              AND (SELECT count(*) FROM checkout.links WHERE client = $5 AND created_at > now() - interval '1 hour') < $9
-            RETURNING id`, [link.email, link.sale_id, link.language, mailbox, client, LINK_MINUTES, !admitted,
-            MAILS_PER_ADDRESS, service.config.sign_in.mails_per_client])
-        if (row && admitted) await queueMail(service, db, { kind: "sign-in", link: row.id })
-        return row !== undefined
-    })
-    service.jobs.wake("mail")
-    return accepted
+    let countedAs = service.members.required ? email : null
+    if (sale_id === null) countedAs = `staff ${email}`
+    const { rows } = await service.db.query<{ reached: "address" | "client" | null, id: string }>(prepared(REQUEST_LINK,
+        [email, sale_id, language, countedAs, client, LINK_MINUTES * 60 + waitSeconds, !admitted, MAILS_PER_ADDRESS,
+            service.config.sign_in.mails_per_client]))
+    const { reached, id } = rows[0]!
+    if (reached) return reached
+    if (admitted) await queueMail(service, service.db, { kind: "sign-in", link: id })
 }
 
 export async function findLink(db: Queryable, id: string): Promise<Link & { usable: boolean } | undefined> {
-    return (await db.query<Link & { usable: boolean }>(
+    return (await db.query<Link & { usable: boolean }>(prepared(
         "SELECT id, email, sale_id, language, NOT used AND expires_at > now() AS usable FROM checkout.links WHERE id = $1",
-        [id])).rows[0]
+        [id]))).rows[0]
 }
 
-/** Uses the link up and returns its buyer, who is created at the first sign-in. */
+/** Without the lock, two first sign-ins could conflict on `email`, which ON CONFLICT does not cover. */
+const USE_LINK = `
+    WITH link AS (
+        UPDATE checkout.links SET used = true WHERE id = $1 AND NOT used AND expires_at > now()
+        RETURNING email, language, pg_advisory_xact_lock(hashtextextended('checkout buyer ' || email, 0))),
+    by_address AS (
+        UPDATE checkout.buyers SET language = link.language FROM link WHERE buyers.email = link.email RETURNING user_id),
+    by_mailbox AS (
+        INSERT INTO checkout.buyers (user_id, email, mailbox, language)
+        SELECT $2, email, checkout.mailbox_of(email), language FROM link WHERE NOT EXISTS (TABLE by_address)
+        ON CONFLICT (mailbox) DO UPDATE
+        SET email = excluded.email, language = excluded.language, first_email = coalesce(buyers.first_email, buyers.email)
+        RETURNING user_id)
+    SELECT user_id, email, language FROM link, (TABLE by_address UNION ALL TABLE by_mailbox) AS buyer`
+
+/** Uses the link up and returns the buyer of its mailbox, who is created at the first sign-in. */
 export async function useLink(db: Queryable, id: string): Promise<Buyer | undefined> {
-    return (await db.query<Buyer>(`
-        WITH link AS (
-            UPDATE checkout.links SET used = true WHERE id = $1 AND NOT used AND expires_at > now() RETURNING email, language)
-        INSERT INTO checkout.buyers (user_id, email, language) SELECT $2, email, language FROM link
-        ON CONFLICT (email) DO UPDATE SET language = excluded.language
-        RETURNING user_id, email, language`, [id, `buyer-${randomBytes(12).toString("hex")}`])).rows[0]
+    return (await db.query<Buyer>(prepared(USE_LINK, [id, `buyer-${randomBytes(12).toString("hex")}`]))).rows[0]
 }
 
 /** Links hold mail and IP addresses, also of people who never signed in. */
@@ -101,35 +126,4 @@ export async function deleteOldLinks(db: Queryable): Promise<void> {
     await db.query(`
         WITH old AS (DELETE FROM checkout.links WHERE expires_at < now() - interval '1 day' RETURNING id)
         DELETE FROM checkout.jobs WHERE queue = 'mail' AND key IN (SELECT 'sign-in ' || id FROM old)`)
-}
-
-/** What is stored about a mail address, for support staff and for the person. Returns nothing if the address is unknown. */
-export async function storedAbout(db: Queryable, email: string): Promise<object | undefined> {
-    return (await db.query<object>(`
-        SELECT * FROM (
-            SELECT email, user_id, language, created_at AS first_sign_in_at,
-                   (SELECT coalesce(json_agg(json_build_object('order_id', order_id, 'sale_id', sale_id,
-                        'payment_id', payment_intent, 'state', state, 'address', address) ORDER BY sessions.created_at), '[]')
-                    FROM checkout.sessions LEFT JOIN checkout.addresses ON session_id = id
-                    WHERE sessions.user_id = buyers.user_id) AS checkouts,
-                   (SELECT coalesce(json_agg(json_build_object('at', links.created_at, 'client', client)), '[]')
-                    FROM checkout.links WHERE links.email = $1) AS sign_in_links
-            FROM (VALUES ($1)) AS asked (email) LEFT JOIN checkout.buyers USING (email)) AS found
-        WHERE user_id IS NOT NULL OR json_array_length(sign_in_links) > 0`, [email])).rows[0]
-}
-
-/**
- * Deletes the buyer with their delivery addresses and links, and the labels that staff gave to extras, which are free text.
- * Returns nothing if the address is unknown.
- */
-export async function erase(db: Queryable, email: string): Promise<{ userId: string | null } | undefined> {
-    const { rows: [row] } = await db.query<{ userId: string | null, links: number }>(`
-        WITH links AS (DELETE FROM checkout.links WHERE email = $1 RETURNING id),
-             buyer AS (DELETE FROM checkout.buyers WHERE email = $1 RETURNING user_id),
-             labels AS (
-                UPDATE checkout.sessions SET terms = jsonb_set(terms, '{extras}',
-                    (SELECT jsonb_agg(extra || '{"label": "erased"}') FROM jsonb_array_elements(terms->'extras') AS extra))
-                WHERE user_id = (SELECT user_id FROM buyer) AND terms->'extras' <> '[]')
-        SELECT (SELECT user_id FROM buyer) AS "userId", (SELECT count(*)::int FROM links) AS links`, [email])
-    return row?.userId || row?.links ? { userId: row.userId } : undefined
 }

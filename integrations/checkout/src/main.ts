@@ -2,12 +2,12 @@
 /** The command line. */
 import { parseArgs } from "node:util"
 import { normalizeAddress } from "./address.js"
-import { erase, storedAbout } from "./buyers.js"
 import { check } from "./check.js"
 import { ConfigError, readConfig } from "./config.js"
 import { migrate } from "./database.js"
 import { messageOf } from "./errors.js"
 import { Mailer } from "./mail/send.js"
+import { erase, storedAbout } from "./personal-data.js"
 import { serve } from "./serve.js"
 import { Service } from "./service.js"
 import { warehouseList } from "./warehouse.js"
@@ -63,8 +63,8 @@ async function eraseBuyer(service: Service, address: string, confirmed: boolean)
     await migrate(service.db)
     const erased = await erase(service.db, email)
     if (!erased) throw new Error(`Nothing is stored about ${email}.`)
-    console.error(`The data of ${email} was erased.${erased.userId ? " Their user ID in holdfast was:" : ""}`)
-    if (erased.userId) await print(`${erased.userId}\n`)
+    console.error(`The data of ${email} was erased.${erased.length > 0 ? " Their user ID in holdfast was:" : ""}`)
+    for (const userId of erased) await print(`${userId}\n`)
 }
 
 interface Command {

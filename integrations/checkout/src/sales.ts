@@ -1,15 +1,26 @@
 /** Sales and their branding, cached so that a crowd that signs in costs holdfast almost nothing. */
 import type { Holdfast, Schemas } from "@holdfast/client"
+import type { Brand } from "./brand.js"
 import { unlessMissing } from "./errors.js"
 
-export type Sale = Schemas["Sale"] & { page: Schemas["PageContent"] }
+export type Sale = Schemas["Sale"] & { page: Brand }
 
 const FRESH_MS = 5000
 
 export class Sales {
     private readonly cache = new Map<string, { sale: Promise<Sale | undefined>, until: number }>()
+    private readonly shop = { brand: {} as Brand, until: 0 }
 
     constructor(private readonly holdfast: Holdfast) {}
+
+    /** The branding that all sales share, as last seen. It never waits, because error pages need it while holdfast is down. */
+    shopBrand(): Brand {
+        if (this.shop.until <= Date.now()) {
+            this.shop.until = Date.now() + FRESH_MS
+            this.holdfast.call("getPage", {}).then(brand => this.shop.brand = brand, () => undefined)
+        }
+        return this.shop.brand
+    }
 
     /** `id` can be any text that a visitor has sent. */
     get(id: string): Promise<Sale | undefined> {

@@ -8,6 +8,7 @@ import { connect } from "./database.js"
 import { unlessMissing } from "./errors.js"
 import { Jobs } from "./jobs.js"
 import { Locks } from "./locks.js"
+import { MailPace } from "./mail/pace.js"
 import { Members } from "./members.js"
 import { Sales } from "./sales.js"
 
@@ -27,6 +28,7 @@ export class Service {
     readonly stripe: Stripe
     readonly sales: Sales
     readonly members: Members
+    readonly mailPace = new MailPace()
     /** The ID that `migrate` returns. */
     installation = ""
 

@@ -5,7 +5,7 @@ import { test } from "node:test"
 import { parse } from "csv-parse/sync"
 import { stringify } from "csv-stringify/sync"
 import addressparser from "nodemailer/lib/addressparser"
-import { mailboxOf, normalizeAddress } from "../src/address.js"
+import { normalizeAddress } from "../src/address.js"
 import { parseMembers } from "../src/members.js"
 import { inert } from "../src/warehouse.js"
 import { html } from "../src/web/html.js"
@@ -36,7 +36,6 @@ const members = async (text: string | Buffer) => [...await parseMembers(Buffer.f
 test("an address has one form", () => {
     assert.equal(normalizeAddress("  Ada.Lovelace+Drop@Example.COM\n"), "ada.lovelace+drop@example.com")
     assert.equal(normalizeAddress("o'brien@müller.example"), "o'brien@xn--mller-kva.example")
-    assert.equal(mailboxOf("ada+a+b@example.com"), "ada+@example.com")
     for (const text of ["", "ada", "ada@", "@example.com", "ada@example", "a..b@example.com", "a@b@example.com", "a@127.0.0.1",
         "a@[::1]", "a%b.example@example.com", "b.example!a@example.com", "\"a b\"@example.com", "a@ex%61mple.com",
         "a@example.com/x", "a@example.com,b@example.com", "Ada <a@example.com>", `${"a".repeat(250)}@example.com`,

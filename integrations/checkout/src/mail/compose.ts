@@ -1,56 +1,21 @@
 /** Writes a mail when it is about to be sent, from the state at that time. A mail that is no longer true is dropped. */
 import type { Schemas } from "@holdfast/client"
-import { createLink, findBuyer, findLink, LINK_MINUTES, linkUrl, type Buyer } from "../buyers.js"
+import { billOf, describeParcel } from "../bill.js"
+import { createLink, findBuyer, findLink, LINK_MINUTES, linkUrl, seal, type Buyer } from "../buyers.js"
 import type { Queryable } from "../database.js"
 import { unlessMissing } from "../errors.js"
 import { NotYet } from "../jobs.js"
 import type { Address } from "../payments/sessions.js"
-import { articleName, titleOf, type Sale } from "../sales.js"
+import { titleOf, type Sale } from "../sales.js"
 import type { Service } from "../service.js"
-import { WORDS, type Language } from "../words/index.js"
+import { findParcel } from "../staff/parcels.js"
+import { formatMoney, formatTime, WORDS } from "../words/index.js"
+import type { Block, Message } from "./layout.js"
 import type { Mail } from "./queue.js"
 
-export interface Message {
-    to: string
-    language: Language
-    subject: string
-    paragraphs: string[]
-}
-
-type Text = Pick<Message, "subject" | "paragraphs">
 type Of<Kind> = Mail & { kind: Kind }
-
-function money(amount: number, sale: Sale, language: Language): string {
-    const digits = sale.currency_decimals ?? 2
-    return new Intl.NumberFormat(language, {
-        style: "currency", currency: sale.currency, minimumFractionDigits: digits, maximumFractionDigits: digits,
-    }).format(amount / 10 ** digits)
-}
-
-function time(date: Date, language: Language): string {
-    return new Intl.DateTimeFormat(language,
-        { day: "numeric", month: "long", hour: "numeric", minute: "2-digit", timeZoneName: "short" }).format(date)
-}
-
-function bill(order: Schemas["Order"], sale: Sale, language: Language): string {
-    const words = WORDS[language].order
-    const row = (label: string, amount: number) => `${label}${words.colon}${money(amount, sale, language)}`
-    return [
-        words.heading(order.reference ?? order.order_id),
-        ...order.lines.map(line => row(`${line.quantity} × ${articleName(sale, line.sku)}`, line.quantity * line.unit_price)),
-        ...(order.extras ?? []).map(extra => row(extra.label, extra.amount)),
-        row(words.total, order.amount),
-    ].join("\n")
-}
-
-async function deliveryAddress(db: Queryable, order: string, { user_id, language }: Buyer): Promise<string[]> {
-    const { rows } = await db.query<{ address: Address }>(`
-        SELECT address FROM checkout.addresses JOIN checkout.sessions ON id = session_id
-        WHERE order_id = $1 AND state = 'paid' AND addresses.user_id = $2`, [order, user_id])
-    return rows.map(({ address: { name, line1, line2, postal_code, city, state, country } }) => [
-        WORDS[language].order.address, name, line1, line2, [postal_code, city].join(" ").trim(), state, country,
-    ].filter(line => line).join("\n"))
-}
+type Order = Schemas["Order"]
+type Content = { subject: (sale: string) => string, blocks: Block[] } | undefined
 
 /** The payment job decides which address belongs to a receipt, and whether a last-second payment saves an order. */
 async function awaitPaymentJob(db: Queryable, order: string): Promise<void> {
@@ -60,47 +25,107 @@ async function awaitPaymentJob(db: Queryable, order: string): Promise<void> {
     if (rowCount) throw new NotYet("The order's payment has not been settled yet.")
 }
 
-async function aboutOrder(service: Service, db: Queryable, mail: Mail & { order: string }, sale: Sale, buyer: Buyer):
-    Promise<Text | undefined> {
-    const { language } = buyer
-    const words = WORDS[language].mail
-    if (mail.kind !== "turn") await awaitPaymentJob(db, mail.order)
-    const order = await service.order(mail.order)
-    if (!order) return undefined
-    const title = titleOf(sale)
-    if (mail.kind === "receipt") return {
-        subject: words.receipt.subject(title),
-        paragraphs: [words.receipt.text, bill(order, sale, language), ...await deliveryAddress(db, mail.order, buyer),
-            `${words.receipt.link}\n${service.salePage(sale.id)}`],
-    }
-    if (mail.kind === "expired") return order.status !== "expired" ? undefined : {
-        subject: words.expired.subject(title),
-        paragraphs: [words.expired.text(order.order_id), `${words.expired.link}\n${service.salePage(sale.id)}`],
-    }
-    if (order.status !== "pending_payment" || order.payment_pending || !order.pay_by) return undefined
-    const deadline = new Date(order.pay_by)
-    const link = await createLink(db, { email: buyer.email, sale_id: sale.id, language }, deadline)
-    return {
-        subject: words.turn.subject(title),
-        paragraphs: [words.turn.text(time(deadline, language)), linkUrl(service, link), bill(order, sale, language),
-            words.private],
-    }
-}
+/** The mails to one buyer about one sale, with a method for each kind. */
+class BuyerMail {
+    constructor(private readonly service: Service, private readonly db: Queryable, private readonly sale: Sale,
+                private readonly buyer: Buyer) {}
 
-async function notDrawn(service: Service, mail: Of<"not-drawn">, sale: Sale, buyer: Buyer): Promise<Text | undefined> {
-    const words = WORDS[buyer.language].mail.notDrawn
-    const entry = await unlessMissing(service.holdfast.call("getEntry", { path: { sale: sale.id, user: mail.user } }))
-    if (entry?.state === "ordered" || entry?.state === "left") return undefined
-    const paragraphs = entry?.state === "waiting" ? [words.text, words.waiting] : [words.text]
-    return { subject: words.subject(titleOf(sale)), paragraphs }
-}
+    private get words() {
+        return WORDS[this.buyer.language]
+    }
 
-function refunded(mail: Of<"refunded">, sale: Sale, buyer: Buyer): Text {
-    const words = WORDS[buyer.language].mail.refunded
-    return {
-        subject: words.subject(titleOf(sale)),
-        paragraphs: [...mail.accepted ? [] : [words.notAccepted],
-            words.text(money(mail.amount, sale, buyer.language), mail.order)],
+    async write(mail: Extract<Mail, { user: string }>): Promise<Content> {
+        if (mail.kind === "refunded") return this.refunded(mail)
+        if (mail.kind === "not-drawn") return this.notDrawn()
+        if (mail.kind === "receipt" || mail.kind === "expired") await awaitPaymentJob(this.db, mail.order)
+        const order = await this.service.order(mail.order)
+        if (!order) return undefined
+        switch (mail.kind) {
+        case "turn": return this.turn(order)
+        case "receipt": return this.receipt(order)
+        case "expired": return this.expired(order)
+        case "exchanged": return this.exchanged(order)
+        case "handed-over": return this.handedOver(order)
+        case "shipped": return this.shipped(order, mail.parcel)
+        }
+    }
+
+    private async turn(order: Order): Promise<Content> {
+        if (order.status !== "pending_payment" || order.payment_pending || !order.pay_by) return undefined
+        const { subject, text } = this.words.mail.turn
+        const { email, language } = this.buyer
+        const deadline = new Date(order.pay_by)
+        const link = await createLink(this.db, { email, sale_id: this.sale.id, language }, deadline)
+        const button = { label: this.words.order.pay, url: linkUrl(this.service, link) }
+        return { subject, blocks: [text(formatTime(language, deadline)), button, this.bill(order), this.words.mail.private] }
+    }
+
+    private async receipt(order: Order): Promise<Content> {
+        const { subject, text } = this.words.mail.receipt
+        return { subject, blocks: [text, this.bill(order), ...await this.addressAndLink(order)] }
+    }
+
+    private expired(order: Order): Content {
+        if (order.status !== "expired") return undefined
+        const { subject, text, link } = this.words.mail.expired
+        const button = { label: this.words.page.toSale, url: this.service.salePage(this.sale.id) }
+        return { subject, blocks: [text(order.order_id), link, button] }
+    }
+
+    private async exchanged(order: Order): Promise<Content> {
+        if (order.status !== "paid" || order.replaced_by) return undefined
+        const { subject, text, received } = this.words.mail.exchanged
+        const intro = await this.belongsToAnother(order.replaces) ? received : text
+        return { subject, blocks: [intro, this.bill(order), ...await this.addressAndLink(order)] }
+    }
+
+    private async handedOver(order: Order): Promise<Content> {
+        if (!await this.belongsToAnother(order.replaced_by)) return undefined
+        const { subject, text } = this.words.mail.handedOver
+        return { subject, blocks: [text(order.reference ?? order.order_id)] }
+    }
+
+    private async shipped(order: Order, parcelId: string): Promise<Content> {
+        const parcel = await findParcel(this.db, parcelId)
+        if (!parcel) return undefined
+        const { subject, text } = this.words.mail.shipped
+        const details = describeParcel(parcel, this.buyer.language).join("\n")
+        return { subject, blocks: [text(order.reference ?? order.order_id), details, ...await this.addressAndLink(order)] }
+    }
+
+    private refunded({ accepted, amount, order }: Of<"refunded">): Content {
+        const { subject, text, notAccepted } = this.words.mail.refunded
+        const refund = text(formatMoney(this.buyer.language, amount, this.sale), order)
+        return { subject, blocks: accepted ? [refund] : [notAccepted, refund] }
+    }
+
+    private async notDrawn(): Promise<Content> {
+        const { subject, text, waiting } = this.words.mail.notDrawn
+        const path = { sale: this.sale.id, user: this.buyer.user_id }
+        const entry = await unlessMissing(this.service.holdfast.call("getEntry", { path }))
+        if (entry?.state === "ordered" || entry?.state === "left") return undefined
+        return { subject, blocks: entry?.state === "waiting" ? [text, waiting] : [text] }
+    }
+
+    private bill(order: Order): Block {
+        return billOf(order, this.sale, this.buyer.language)
+    }
+
+    private async belongsToAnother(orderId: string | undefined): Promise<boolean> {
+        const order = orderId ? await this.service.order(orderId) : undefined
+        return order !== undefined && order.user_id !== this.buyer.user_id
+    }
+
+    private async addressAndLink(order: Order): Promise<Block[]> {
+        const { service, words, buyer } = this
+        const { rows } = await this.db.query<{ address: Address }>(
+            "SELECT address FROM checkout.deliveries WHERE order_id = $1 AND user_id = $2",
+            [order.paid_with ?? order.order_id, buyer.user_id])
+        const addresses = rows.map(({ address: { name, line1, line2, postal_code, city, state, country } }) => [
+            words.order.address, name, line1, line2, [postal_code, city].join(" ").trim(), state, country,
+        ].filter(line => line).join("\n"))
+        const url = `${service.config.url}/order?token=${seal(service, "order", `${order.order_id}:${buyer.user_id}`)}`
+        return [...addresses, words.mail.receipt.link, { label: words.order.view, url }]
     }
 }
 
@@ -110,27 +135,22 @@ async function signIn(service: Service, db: Queryable, mail: Of<"sign-in">): Pro
     const words = WORDS[link.language]
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
     return {
-        to: link.email, language: link.language,
-        subject: words.mail.signIn.subject(sale ? titleOf(sale) : words.page.warehouse),
-        paragraphs: [words.mail.signIn.text(LINK_MINUTES), linkUrl(service, link.id), words.mail.private,
-            words.mail.signIn.notYou, ...signature(sale)],
+        to: link.email, language: link.language, brand: sale?.page ?? service.sales.shopBrand(),
+        subject: words.mail.signIn.subject(sale ? titleOf(sale) : words.page.staff),
+        blocks: [words.mail.signIn.text(LINK_MINUTES), { label: words.page.signIn, url: linkUrl(service, link.id) },
+            words.mail.private, words.mail.signIn.notYou],
     }
 }
 
 async function forStaff(service: Service, { advice, payment }: Of<"staff">): Promise<Message> {
-    const envelope = { to: service.config.mail.staff, language: "en" } as const
-    if (!payment) return { ...envelope, subject: "The checkout service needs your attention", paragraphs: [advice] }
+    const envelope = { to: service.config.mail.staff, language: "en", brand: service.sales.shopBrand() } as const
+    if (!payment) return { ...envelope, subject: "The checkout service needs your attention", blocks: [advice] }
     const sale = await service.sales.get(payment.sale)
-    const amount = sale ? money(payment.amount, sale, "en") : `${payment.amount} minor units`
+    const amount = sale ? formatMoney("en", payment.amount, sale) : `${payment.amount} minor units`
     return {
         ...envelope, subject: `The payment of order ${payment.order} needs your attention`,
-        paragraphs: [advice, `Order: ${payment.order}\nPayment: ${payment.id}\nAmount: ${amount}`],
+        blocks: [advice, `Order: ${payment.order}\nPayment: ${payment.id}\nAmount: ${amount}`],
     }
-}
-
-function signature(sale: Sale | undefined): string[] {
-    const lines = [sale?.page.shop, sale?.page.help_url].filter(line => line)
-    return lines.length > 0 ? [lines.join("\n")] : []
 }
 
 export async function compose(service: Service, db: Queryable, mail: Mail): Promise<Message | undefined> {
@@ -139,8 +159,9 @@ export async function compose(service: Service, db: Queryable, mail: Mail): Prom
     const sale = await service.sales.get(mail.sale)
     const buyer = await findBuyer(db, mail.user)
     if (!buyer || !sale) return undefined
-    const text = mail.kind === "refunded" ? refunded(mail, sale, buyer)
-        : mail.kind === "not-drawn" ? await notDrawn(service, mail, sale, buyer)
-            : await aboutOrder(service, db, mail, sale, buyer)
-    return text && { ...text, to: buyer.email, language: buyer.language, paragraphs: [...text.paragraphs, ...signature(sale)] }
+    const content = await new BuyerMail(service, db, sale, buyer).write(mail)
+    return content && {
+        to: buyer.email, language: buyer.language, brand: sale.page, subject: content.subject(titleOf(sale)),
+        blocks: content.blocks,
+    }
 }

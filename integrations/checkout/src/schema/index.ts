@@ -1,4 +1,4 @@
-/** `erase` in buyers.ts must know every place that holds personal data. A released migration never changes. */
+/** personal-data.ts must know every place that holds personal data. A released migration never changes. */
 import first from "./1-first.js"
 import signIn from "./2-sign-in.js"
 import payments from "./3-payments.js"

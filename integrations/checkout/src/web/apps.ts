@@ -6,6 +6,7 @@ import { staffRoutes } from "../staff/routes.js"
 import { WORDS } from "../words/index.js"
 import { receiveHoldfastEvent, receiveStripeEvent } from "./events.js"
 import { html, languageOf, sendNotFound, sendPage } from "./html.js"
+import { showOrder } from "./order.js"
 import { payRoutes } from "./pay.js"
 import { sendPicture } from "./pictures.js"
 import { signInRoutes } from "./sign-in.js"
@@ -45,8 +46,11 @@ export function publicApp(service: Service): Express {
             response.status(403).type("text").send(`Please use this form at ${service.config.url}.\n`)
         })
         .use(express.urlencoded({ limit: "32kb", parameterLimit: 16, inflate: false }))
+        .get("/order", (request, response) => showOrder(service, request, response))
         .use(signInRoutes(service), payRoutes(service))
-    return newApp().set("trust proxy", service.config.trusted_proxies)
+    // Starts to load it, so that the first page has it.
+    service.sales.shopBrand()
+    return newApp().set("trust proxy", service.config.trusted_proxies).set("sales", service.sales)
         .use(pathname, routes)
         .use(sendNotFound)
         .use(failed(service))

@@ -1,7 +1,8 @@
 /** The service's few pages. They work without scripts, except for a captcha. */
 import { createHash } from "node:crypto"
 import type { Request, Response } from "express"
-import { titleOf, type Sale } from "../sales.js"
+import { coloursOf, footerLinks } from "../brand.js"
+import { titleOf, type Sale, type Sales } from "../sales.js"
 import { chooseLanguage, WORDS, type Language } from "../words/index.js"
 
 export class Html {
@@ -10,10 +11,19 @@ export class Html {
 
 type Part = string | Html | Html[] | undefined | false
 
+function render(part: Part): string {
+    if (!part) return ""
+    if (typeof part === "string") return part.replace(/[&<>"']/g, sign => `&#${sign.charCodeAt(0)};`)
+    return Array.isArray(part) ? part.map(render).join("") : part.text
+}
+
 /** A template in which every string is escaped. */
 export function html(markup: TemplateStringsArray, ...parts: Part[]): Html {
-    return new Html(String.raw({ raw: markup }, ...parts.map(part => typeof part === "string"
-        ? part.replace(/[&<>"']/g, sign => `&#${sign.charCodeAt(0)};`) : [part || []].flat().map(item => item.text).join(""))))
+    return new Html(markup.reduce((text, piece, index) => text + render(parts[index - 1]) + piece))
+}
+
+export function lines(texts: string[]): Html {
+    return new Html(texts.map(render).join("<br>"))
 }
 
 /** A field of the form or the query. Anything but a single text counts as absent. */
@@ -27,24 +37,22 @@ export function languageOf(request: Request, sale?: Sale): Language {
 }
 
 const STYLE = `
-    :root { color-scheme: light dark; background: Canvas; font: 1.0625rem/1.5 system-ui, sans-serif }
-    body { max-width: 26rem; margin: 0 auto; padding: 12vh 1.25rem 2rem; overflow-wrap: anywhere }
+    :root { color-scheme: light dark; background: Canvas; font: 1.0625rem/1.5 system-ui, sans-serif;
+        border-top: .375rem solid var(--accent, Canvas) }
+    body { max-width: 26rem; margin: 0 auto; padding: 8vh 1.25rem 2rem; overflow-wrap: anywhere }
     h1 { font-size: 1.75rem; line-height: 1.2; margin: .25rem 0 1rem }
-    header, footer { font-size: .9rem } footer { margin-top: 2.5rem } footer a { margin-right: 1rem }
-    a { color: inherit } li { margin-bottom: .75rem }
+    header, footer { font-size: .9rem } footer { margin-top: 2.5rem } footer a { display: inline-block; margin-right: 1rem }
+    header img { display: block; max-width: 100%; height: 2.25rem; margin-bottom: 2rem; object-fit: contain;
+        background: #fff; box-shadow: 0 0 0 4px #fff; border-radius: 2px }
+    table { width: 100%; border-collapse: collapse } .strong { font-weight: 600 }
+    td { padding: .5rem 0; border-top: 1px solid #8886; vertical-align: top }
+    td + td { padding-left: 1rem; text-align: right; white-space: nowrap }
+    a { color: inherit }
     label { display: block; font-weight: 600; margin-bottom: .25rem }
     input, button { box-sizing: border-box; width: 100%; min-height: 3rem; padding: .5rem .75rem; margin-bottom: 1rem;
         font: inherit; border: 1px solid GrayText; border-radius: .5rem }
     button { font-weight: 600; cursor: pointer; background: var(--accent, CanvasText); color: var(--on-accent, Canvas) }
     [role=alert] { font-weight: 600; border-left: .25rem solid #d33; padding-left: .75rem }`
-
-function accentStyle(accent = ""): string {
-    const digits = /^#([0-9a-f]{3}|[0-9a-f]{6})$/i.exec(accent)?.[1]
-    if (!digits) return ""
-    const [red = 0, green = 0, blue = 0] = Buffer.from(digits.length === 3 ? digits.replace(/./g, "$&$&") : digits, "hex")
-    const luminance = 0.2126 * (red / 255) ** 2.2 + 0.7152 * (green / 255) ** 2.2 + 0.0722 * (blue / 255) ** 2.2
-    return `:root { --accent: ${accent}; --on-accent: ${luminance > 0.18 ? "#000" : "#fff"} }`
-}
 
 export interface Page {
     language: Language
@@ -60,12 +68,15 @@ export interface Page {
 export function sendPage(response: Response, status: number, page: Page): void {
     const { language, sale, heading, body, sources = "", refreshSeconds } = page
     if (refreshSeconds !== undefined) response.set("Refresh", String(Math.ceil(refreshSeconds)))
-    const words = WORDS[language].page
-    const style = STYLE + accentStyle(sale?.page.accent)
+    const brand = sale?.page ?? (response.app.get("sales") as Sales | undefined)?.shopBrand() ?? {}
+    const colours = coloursOf(brand)
+    const style = STYLE + (colours ? `:root { --accent: ${colours.accent}; --on-accent: ${colours.onAccent} }` : "")
     const hash = createHash("sha256").update(style).digest("base64")
-    const link = (url: string | undefined, label: string) => url ? html`<a href="${url}">${label}</a>` : undefined
+    const logoOrigin = /^https?:\/\/[\w.:-]+/i.exec(brand.logo_url ?? "")?.[0]
+    const logo = logoOrigin && html`<img src="${brand.logo_url}" alt="${brand.shop}">`
     response.status(status).type("html").set("Content-Security-Policy", [
         `default-src ${sources || "'none'"}`, "base-uri 'none'", "frame-ancestors 'none'",
+        `img-src data: ${logoOrigin ?? ""} ${sources}`,
         `style-src ${sources ? `'unsafe-inline' ${sources}` : `'sha256-${hash}'`}`,
     ].join("; ")).send(html`<!doctype html>
 <html lang="${language}">
@@ -73,10 +84,11 @@ export function sendPage(response: Response, status: number, page: Page): void {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="robots" content="noindex">
 <title>${heading}</title>
+<link rel="icon" href="data:,">
 <style>${new Html(style)}</style>
-<header>${sale && [sale.page.shop, titleOf(sale)].filter(part => part).join(" · ")}</header>
+<header>${logo}${[!logo && brand.shop, sale && titleOf(sale)].filter(part => part).join(" · ")}</header>
 <main><h1>${heading}</h1>${body}</main>
-<footer>${link(sale?.page.privacy_url, words.privacy)}${link(sale?.page.imprint_url, words.imprint)}</footer>
+<footer>${footerLinks(brand, language).map(({ label, url }) => html`<a href="${url}">${label}</a>`)}</footer>
 </html>`.text)
 }
 

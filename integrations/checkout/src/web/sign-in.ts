@@ -7,22 +7,34 @@ import { parseCookie } from "cookie"
 import { Router, type Request, type Response } from "express"
 import ipaddr from "ipaddr.js"
 import { normalizeAddress } from "../address.js"
-import { findBuyer, findLink, requestLink, seal, unseal, useLink, type Buyer } from "../buyers.js"
+import { findLink, findVerifiedBuyer, requestLink, seal, unseal, useLink, type Buyer } from "../buyers.js"
 import { staffAddresses } from "../config.js"
+import { MailForecast } from "../mail/forecast.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
-import { WORDS, type Language } from "../words/index.js"
+import { formatDuration, WORDS, type Language } from "../words/index.js"
 import { captchaWidget, solvedCaptcha } from "./captcha.js"
 import { field, html, languageOf, sendNotFound, sendPage } from "./html.js"
 
 const COOKIE = "holdfast_checkout"
 const COOKIE_MS = 30 * 24 * 3600_000
 const USER_TOKEN_S = 12 * 3600
+/** A shorter wait for the mail is not worth mentioning. */
+const NOTABLE_WAIT_S = 10
+const PROBLEM_STATUS = { badAddress: 400, badCaptcha: 403, tooMany: 429, busyNetwork: 429, linkUsed: 410 }
 
-/** The buyer of this browser, if they signed in within `maxAgeMs`. */
+/** The buyer of this browser, if they signed in within `maxAgeMs`. `email` is the exact address that it verified. */
 export async function signedIn(service: Service, request: Request, maxAgeMs = COOKIE_MS): Promise<Buyer | undefined> {
-    const [userId, time] = unseal(service, "cookie", parseCookie(request.headers.cookie ?? "")[COOKIE] ?? "")?.split(":") ?? []
-    return userId && Date.now() - Number(time) < maxAgeMs ? findBuyer(service.db, userId) : undefined
+    const cookie = unseal(service, "cookie", parseCookie(request.headers.cookie ?? "")[COOKIE] ?? "")
+    const [userId, time, email] = cookie?.split(":") ?? []
+    if (!userId || Date.now() - Number(time) >= maxAgeMs) return undefined
+    return findVerifiedBuyer(service.db, userId, email && Buffer.from(email, "base64url").toString())
+}
+
+function setCookie(service: Service, response: Response, { user_id, email }: Buyer): void {
+    const { protocol, pathname } = new URL(service.config.url)
+    response.cookie(COOKIE, seal(service, "cookie", `${user_id}:${Date.now()}:${Buffer.from(email).toString("base64url")}`),
+        { httpOnly: true, sameSite: "lax", secure: protocol === "https:", maxAge: COOKIE_MS, path: pathname })
 }
 
 /** A cookie from before `url` got its path has the path /. */
@@ -45,40 +57,50 @@ async function admits(service: Service, sale: Sale | undefined, email: string): 
     return sale ? service.members.admits(email) : staffAddresses(service.config).includes(email)
 }
 
+/** The gateway forwards the path of `url` under all its host names, including the one where buyers' tokens are kept. */
+function isInSalePageOrigin({ config }: Service, request: Request): boolean {
+    return new URL(config.url).pathname !== "/" && request.get("host")?.toLowerCase() === new URL(config.holdfast.url).host
+}
+
 interface Form {
     sale: Sale | undefined
     language: Language
-    problem?: "badAddress" | "badCaptcha" | "tooMany" | "linkUsed"
+    problem?: keyof typeof PROBLEM_STATUS
 }
 
 export async function sendForm(service: Service, request: Request, response: Response, { sale, language, problem }: Form):
     Promise<void> {
+    const { url } = service.config
+    const formUrl = sale ? `${url}/sign-in?sale=${encodeURIComponent(sale.id)}` : `${url}/staff`
+    if (service.config.sign_in.captcha && isInSalePageOrigin(service, request)) return response.redirect(303, formUrl)
     const words = WORDS[language].page
     const buyer = sale && await signedIn(service, request)
     const known = buyer && await admits(service, sale, buyer.email)
     const captcha = service.config.sign_in.captcha && captchaWidget(service.config.sign_in.captcha)
     const hidden = html`<input type="hidden" name="sale" value="${sale?.id}">
 <input type="hidden" name="lang" value="${language}">`
-    const status = problem ? { badAddress: 400, badCaptcha: 403, tooMany: 429, linkUsed: 410 }[problem] : 200
-    sendPage(response, status, {
+    sendPage(response, problem ? PROBLEM_STATUS[problem] : 200, {
         language, sale, heading: sale ? words.signIn : words.staff, sources: captcha?.sources, body: html`
 ${problem && html`<p role="alert">${words[problem]}</p>`}
-${known && html`<form method="post" action="${service.config.url}/continue">${hidden}<button>${words.continueAs(buyer.email)}</button></form>`}
+${known && html`<form method="post" action="${url}/continue">${hidden}
+<button>${words.continueAs(buyer.email)}</button></form>`}
 <p>${known ? words.otherAddress : words.intro}</p>
-<form method="post" action="${service.config.url}/sign-in">${hidden}
+<form method="post" action="${url}/sign-in">${hidden}
 <label for="email">${words.email}</label>
 <input id="email" name="email" type="email" autocomplete="email" maxlength="254" required value="${field(request, "email")}">
-${captcha?.markup}<button>${words.send}</button></form>`,
+${captcha?.markup}<button>${words.send}</button></form>
+${buyer && html`<a href="${formUrl}&amp;sign_out=1">${words.signOut}</a>`}`,
     })
 }
 
+/** The claim makes the sale page offer to sign out. */
 async function sendToSale(service: Service, response: Response, sale: Sale, buyer: Buyer): Promise<void> {
     const token = await signUserToken(buyer.user_id, service.config.holdfast.user_secret_file.newest,
-        { expiresInSeconds: USER_TOKEN_S })
-    response.redirect(303, `${service.salePage(sale.id)}#token=${token}`)
+        { expiresInSeconds: USER_TOKEN_S, claims: { sign_out: true } })
+    response.status(303).location(`${service.salePage(sale.id)}#token=${token}`).end()
 }
 
-async function mailLink(service: Service, request: Request, response: Response): Promise<void> {
+async function mailLink(service: Service, forecast: MailForecast, request: Request, response: Response): Promise<void> {
     const sale = await service.sales.get(field(request, "sale"))
     const forStaff = !field(request, "sale") && staffAddresses(service.config).length > 0
     if (!sale && !forStaff) return sendNotFound(request, response)
@@ -88,12 +110,17 @@ async function mailLink(service: Service, request: Request, response: Response):
     if (!email) return refuse("badAddress")
     const { captcha } = service.config.sign_in
     if (captcha && !await solvedCaptcha(captcha, request)) return refuse("badCaptcha")
-    const link = { email, sale_id: sale?.id ?? null, language }
-    if (!await requestLink(service, link, clientOf(request), await admits(service, sale, email))) return refuse("tooMany")
+    const admitted = await admits(service, sale, email)
+    const waitSeconds = await forecast.nextWaitSeconds()
+    const limit = await requestLink(service,
+        { email, sale_id: sale?.id ?? null, language, client: clientOf(request), admitted, waitSeconds })
+    if (limit) return refuse(limit === "client" ? "busyNetwork" : "tooMany")
     const words = WORDS[language].page
     sendPage(response, 200, {
         language, sale, heading: words.sentTitle,
-        body: html`<p>${words.sent(email)}</p>${(!sale || service.members.required) && html`<p>${words.membersOnly}</p>`}`,
+        body: html`<p>${words.sent(email)}</p>
+${waitSeconds >= NOTABLE_WAIT_S && html`<p class="strong">${words.sentWait(formatDuration(language, waitSeconds))}</p>`}
+${(!sale || service.members.required) && html`<p>${words.membersOnly}</p>`}`,
     })
 }
 
@@ -116,16 +143,20 @@ async function followLink(service: Service, request: Request, response: Response
     })
     const buyer = usable && await useLink(service.db, link.id)
     if (!buyer) return sendForm(service, request, response, { sale, language, problem: "linkUsed" })
-    response.cookie(COOKIE, seal(service, "cookie", `${buyer.user_id}:${Date.now()}`),
-        { httpOnly: true, sameSite: "lax", secure: service.config.url.startsWith("https:"), maxAge: COOKIE_MS,
-            path: new URL(service.config.url).pathname })
+    setCookie(service, response, buyer)
     return sale ? sendToSale(service, response, sale, buyer) : response.redirect(303, `${service.config.url}/staff`)
 }
 
 export function signInRoutes(service: Service): Router {
+    const forecast = new MailForecast(service)
     const resume = async (request: Request, response: Response) => {
         const sale = await service.sales.get(field(request, "sale"))
         if (!sale) return sendNotFound(request, response)
+        // A link on another site only leads to the form. The empty token makes the sale page forget its own.
+        if (field(request, "sign_out") && request.get("sec-fetch-site") !== "cross-site") {
+            signOut(service, response)
+            return response.redirect(303, `${service.salePage(sale.id)}#token=`)
+        }
         const buyer = request.method === "POST" ? await signedIn(service, request) : undefined
         if (buyer && await admits(service, sale, buyer.email)) return sendToSale(service, response, sale, buyer)
         await sendForm(service, request, response, { sale, language: languageOf(request, sale) })
@@ -133,7 +164,7 @@ export function signInRoutes(service: Service): Router {
     return Router()
         .get("/sign-in", resume)
         .post("/continue", resume)
-        .post("/sign-in", (request, response) => mailLink(service, request, response))
+        .post("/sign-in", (request, response) => mailLink(service, forecast, request, response))
         .get("/link", (request, response) => followLink(service, request, response))
         .post("/link", (request, response) => followLink(service, request, response))
 }

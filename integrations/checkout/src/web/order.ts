@@ -1,0 +1,48 @@
+/** The page behind the link in a receipt. Receipts get forwarded, so it signs nobody in and shows no address. */
+import type { Schemas } from "@holdfast/client"
+import type { Request, Response } from "express"
+import { billOf, describeParcel } from "../bill.js"
+import { findBuyer, unseal } from "../buyers.js"
+import type { Service } from "../service.js"
+import type { Parcel } from "../staff/parcels.js"
+import { formatMoney, WORDS, type Language } from "../words/index.js"
+import { field, html, lines, sendNotFound, sendPage, type Html } from "./html.js"
+
+type Order = Schemas["Order"]
+
+/** Follows exchanges, as long as the order belongs to this buyer. */
+async function currentOrder(service: Service, id: string, user: string): Promise<Order | undefined> {
+    const order = await service.order(id)
+    if (order?.user_id !== user) return undefined
+    return order.replaced_by ? await currentOrder(service, order.replaced_by, user) ?? order : order
+}
+
+async function describeState(service: Service, order: Order, language: Language): Promise<Html[]> {
+    const words = WORDS[language]
+    const name = order.reference ?? order.order_id
+    if (order.replaced_by) return [html`<p>${words.mail.handedOver.text(name)}</p>`]
+    if (order.status !== "paid") return [html`<p>${words.order.ended}</p>`]
+    const { rows } = await service.db.query<Parcel>(
+        "SELECT carrier, tracking FROM checkout.parcels WHERE order_id = $1 ORDER BY shipped_at", [order.order_id])
+    if (rows.length === 0) return [html`<p>${words.mail.receipt.text}</p>`]
+    return rows.map(parcel => html`<p>${lines([words.mail.shipped.text(name), ...describeParcel(parcel, language)])}</p>`)
+}
+
+export async function showOrder(service: Service, request: Request, response: Response): Promise<void> {
+    const [id = "", user] = unseal(service, "order", field(request, "token"))?.split(":") ?? []
+    const buyer = user && await findBuyer(service.db, user)
+    const order = buyer && await currentOrder(service, id, buyer.user_id)
+    const sale = order && await service.sales.get(order.sale_id)
+    if (!sale) return sendNotFound(request, response)
+    const { language } = buyer
+    const words = WORDS[language]
+    const { heading, rows } = billOf(order, sale, language)
+    if (order.refunded_amount > 0) {
+        rows.push({ label: words.order.refunded, value: formatMoney(language, order.refunded_amount, sale) })
+    }
+    sendPage(response, 200, {
+        language, sale, heading, body: html`${await describeState(service, order, language)}
+<table>${rows.map(row => html`<tr class="${row.strong && "strong"}"><td>${row.label}</td><td>${row.value}</td></tr>`)}</table>
+<p><a href="${service.config.url}/sign-in?sale=${encodeURIComponent(sale.id)}">${words.page.toSale}</a></p>`,
+    })
+}
