@@ -14,6 +14,7 @@ after(async () => {
 })
 shop.configure({ holdfast: { api_url: proxy.url } })
 await shop.service.start()
+shop.mail.ignoreCopies = true
 const sale = await shop.createSale({ pending_payment_timeout_ms: 86_400_000 })
 
 type When = "before" | "after"

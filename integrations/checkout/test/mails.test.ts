@@ -3,9 +3,11 @@ import assert from "node:assert/strict"
 import { after, describe, test } from "node:test"
 import { decodeJwt } from "jose"
 import { type Buyer, locationOf, MailServer, reservePort, Shop, Signal, tokenIn, until } from "./support/index.js"
+import { smtpReply } from "./support/mail.js"
 
 const shop = await Shop.start({
-    config: { stripe: { countries: ["DE"], delivery: [{ label: "Standard", amounts: { EUR: 490 } }] } },
+    config: { time_zone: "Asia/Tokyo", stripe: { countries: ["DE"], delivery: [{ label: "Standard", amounts: { EUR: 490 } }] } },
+    gatewayConfig: ["picture-hosts = https://halden.example"],
 })
 after(() => shop.stop())
 const sale = await shop.createSale()
@@ -49,6 +51,7 @@ describe("mails", { concurrency: 4 }, () => {
         const receipt = await shop.mail.waitFor(payer.email, "receipt")
         await shop.admin.call("refundOrder", { path: { order }, body: { amount: 2050 } })
         assert.ok(turn.text.includes(order), turn.text)
+        assert.match(turn.text, /reserved until .* GMT\+9\./)
         for (const part of [order, "1 × Halden Runner, Runner, size 42: €120.00", "Delivery: €4.90", "Total: €124.90",
             "Erika Mustermann\nHeidestraße 17\n51147 Köln\nDE"]) assert.ok(receipt.text.includes(part), receipt.text)
         assert.match((await shop.mail.waitFor(payer.email, "refunded")).text, RegExp(`€20.50 for order ${order}`))
@@ -100,7 +103,8 @@ describe("mails", { concurrency: 4 }, () => {
         const names = async (title: string) => {
             const { email } = await shop.signIn(await shop.createSale({ title }))
             const mail = await shop.mail.waitFor(email, "sign-in")
-            assert.deepEqual([mail.to, mail.parsed.html], [[email], false])
+            assert.deepEqual(mail.to, [email])
+            assert.doesNotMatch(mail.parsed.html || "", /<b>Runner/)
             assert.equal(mail.subject, `Sign in: ${title.replace(/[\r\n]+/g, " ")}`)
             return mail.parsed.headerLines.map(header => header.key)
         }
@@ -164,14 +168,11 @@ describe("mails", { concurrency: 4 }, () => {
         assert.deepEqual([mail.inbox.length, (await other.health()).status], [1, "ok"])
     })
 
-    test("a kill before DATA, or while the server holds its reply to the final dot, gives one mail", async () => {
+    test("a kill loses no mail, and repeats one that the server has not confirmed with the same Message-ID", async () => {
         const other = await shop.sibling(), { mail } = other, addressed = new Signal(), killed = new Signal()
         mail.onMail = () => killed.fired
         await askForLink(other, "after-dot@mail.example")
         await mail.waitFor("after-dot@mail.example", "sign-in")
-        // A kill in the instant before this mark is the exception that the guide names.
-        await until("the mark", async () =>
-            (await other.query("SELECT FROM checkout.jobs WHERE key LIKE 'sign-in %' AND due_at IS NULL")).length === 1)
         mail.onRecipient = () => {
             addressed.fire()
             return killed.fired
@@ -182,6 +183,69 @@ describe("mails", { concurrency: 4 }, () => {
         killed.fire()
         await other.service.start()
         await other.idle()
-        assert.deepEqual(mail.inbox.flatMap(({ to }) => to), ["after-dot@mail.example", "before-data@mail.example"])
+        assert.deepEqual(["after-dot", "before-data"].map(name => mail.to(`${name}@mail.example`).length), [2, 1])
+        assert.equal(new Set(mail.to("after-dot@mail.example").map(copy => copy.messageId)).size, 1)
+    })
+
+    test("mails that get a plain \"550 try again later\" keep their places, and the page names the wait", async () => {
+        const other = await shop.sibling(), { mail } = other, open = new Signal(), attempts: string[] = []
+        mail.onRecipient = address => {
+            if (attempts.push(address) <= 8) throw smtpReply("550 Please try again later")
+            return open.fired
+        }
+        let asked = 0
+        await until("a page that names the wait", async () => {
+            const page = await (await other.fetch("/sign-in", { sale, email: `crowd${asked++}@mail.example` })).text()
+            return /will take about \d+ (seconds|minute)/.test(page) && asked > 16
+        })
+        await until("the retries", () => attempts.length === 16)
+        assert.deepEqual(attempts.slice(8).sort(), Array.from({ length: 8 }, (_, index) => `crowd${index}@mail.example`))
+        open.fire()
+        await other.idle()
+        assert.equal(mail.inbox.length, asked)
+    })
+
+    test("pages and mails have the shop's logo, colour and links", async () => {
+        const id = await shop.createSale(), logo_url = "https://halden.example/logo.png"
+        await shop.admin.call("patchSalePage", {
+            path: { sale: id }, body: { shop: "A&B <i>", accent: "#7a1f5c", logo_url, imprint_url: "https://halden.example/legal" },
+        })
+        const mail = await shop.mail.waitFor((await shop.signIn(id)).email, "sign-in"), markup = mail.parsed.html || ""
+        const page = await shop.fetch(`/sign-in?sale=${id}`)
+        assert.match(page.headers.get("content-security-policy") ?? "", /img-src data: https:\/\/halden.example ?;/)
+        for (const text of [markup, await page.text()]) {
+            for (const part of [`src="${logo_url}" alt="A&#38;B &#60;i&#62;"`, "#7a1f5c", "href=\"https://halden.example/legal\""]) {
+                assert.ok(text.includes(part), `${part} is not in ${text}`)
+            }
+        }
+        assert.ok(markup.includes(`href="${shop.url}/link?token=${tokenIn(mail)}"`), markup)
+        assert.ok(mail.text.endsWith("\n\nA&B <i>\nLegal notice: https://halden.example/legal\n"), mail.text)
+        await shop.admin.call("patchPage", { body: { logo_url } })
+        await until("the logo on a page without a sale", async () => (await (await shop.fetch("/none")).text()).includes(logo_url))
+    })
+
+    test("an exchange and a hand-over are mailed, and the receipt's link shows the order as it is now", async () => {
+        const { email, order } = await shop.buy(sale), friend = await shop.signIn(sale)
+        const [link = ""] = /\S+\/order\?\S+/.exec((await shop.mail.waitFor(email, "receipt")).text) ?? []
+        const page = async () => {
+            const response = await shop.fetch(link)
+            assert.deepEqual([response.status, response.headers.getSetCookie()], [200, []])
+            return response.text()
+        }
+        assert.match(await page(), RegExp(`Order ${order}.*is paid.*size 42.*€124.90`, "s"))
+        assert.doesNotMatch(await page(), /Erika|@/)
+
+        const { order_id } = await shop.admin.call("exchangeOrder",
+            { path: { order }, body: { lines: [{ sku: `${sale}-43`, quantity: 1 }] } })
+        assert.match((await shop.mail.waitFor(email, "exchanged")).text, /exchange is confirmed.*size 43\n.*Erika/s)
+        assert.match(await page(), RegExp(`Order ${order_id}.*size 43`, "s"))
+        assert.equal((await shop.fetch(link.replace(order, order_id))).status, 404)
+
+        await shop.admin.call("exchangeOrder", { path: { order: order_id }, body: { user_id: friend.userId } })
+        const { text } = await shop.mail.waitFor(friend.email, "exchanged")
+        assert.ok(text.includes("transferred to you") && !text.includes("Erika"), text)
+        assert.match(await page(), /transferred to another person/)
+        await shop.idle()
+        assert.deepEqual(kindsTo(email), ["exchanged", "handed-over", "receipt"])
     })
 })

@@ -1,14 +1,17 @@
 // Signing in by a mailed link: the link, the cookie, the limits, the captcha and the members' list.
 import assert from "node:assert/strict"
-import { renameSync, rmSync, truncateSync, writeFileSync } from "node:fs"
-import { createServer } from "node:http"
+import { createHmac } from "node:crypto"
+import { mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs"
+import { createServer, get, type IncomingMessage } from "node:http"
 import path from "node:path"
 import { text } from "node:stream/consumers"
 import { after, describe, test } from "node:test"
 import { decodeJwt } from "jose"
+import { readConfig } from "../src/config.js"
+import firstSchema from "../src/schema/1-first.js"
 import { listen, locationOf, Shop, tokenIn, until } from "./support/index.js"
 
-const shop = await Shop.start()
+const shop = await Shop.start({ prefix: "/shop", config: { pictures_dir: "." } })
 after(() => shop.stop())
 const sale = await shop.createSale()
 
@@ -67,7 +70,7 @@ describe("sign-in", { concurrency: 3 }, () => {
     test("the cookie signs the same buyer in to another sale without a mail", async () => {
         const used = await shop.fetch("/link", { token: await linkFor("back@mail.example") })
         const [setCookie = ""] = used.headers.getSetCookie(), [cookie = ""] = setCookie.split(";")
-        assert.match(setCookie, /Max-Age=2592000;.*HttpOnly; SameSite=Lax/)
+        assert.match(setCookie, /Max-Age=2592000; Path=\/shop;.*HttpOnly; SameSite=Lax/)
         const other = await shop.createSale()
         assert.match(await (await shop.fetch(`/sign-in?sale=${other}`, undefined, { cookie })).text(), /Continue as back@/)
         const location = await locationOf(await shop.fetch("/continue", { sale: other }, { cookie }))
@@ -80,15 +83,83 @@ describe("sign-in", { concurrency: 3 }, () => {
         }
     })
 
+    test("signing out removes the cookie and the sale page's token, unless another site asks for it", async () => {
+        const { cookie, token } = await shop.signIn(sale), target = `/sign-in?sale=${sale}&sign_out=1`
+        assert.equal(decodeJwt(token).sign_out, true)
+        const foreign = await shop.fetch(target, undefined, { cookie, "Sec-Fetch-Site": "cross-site" })
+        assert.deepEqual(foreign.headers.getSetCookie(), [])
+        assert.match(await foreign.text(), /sign_out=1">Sign out/)
+        const response = await shop.fetch(target, undefined, { cookie })
+        assert.equal(await locationOf(response), `${shop.cluster.url}/s/${sale}#token=`)
+        assert.deepEqual(response.headers.getSetCookie().map(line => /^holdfast_checkout=; Path=(.*?);.*1970/.exec(line)?.[1]),
+            ["/shop", "/"])
+    })
+
+    test("all spellings of a mailbox are one buyer, who is shown and erased under any of them", async () => {
+        const idsOf = async (...emails: string[]) =>
+            new Set((await Promise.all(emails.map(email => shop.signIn(sale, email)))).map(buyer => buyer.userId))
+        assert.equal((await idsOf("r.ex@gmail.com", "rex+1@googlemail.com", "rex@gmail.com")).size, 1)
+        assert.equal((await idsOf("m.ax@mail.example", "max@mail.example", "+1@mail.example", "+2@mail.example")).size, 4)
+        const [id, ...others] = await idsOf("tex+1@mail.example", "tex+2+3@mail.example", "tex@mail.example")
+        assert.deepEqual(others, [])
+
+        await shop.query("INSERT INTO checkout.parcels (order_id, user_id, tracking, carrier) VALUES ('A', $1, 'tex-1', '')", id)
+        await shop.query("INSERT INTO checkout.addresses (order_id, user_id, address) VALUES ('A', $1, $2)", id, { name: "tex-2" })
+        await shop.query("INSERT INTO checkout.actions (id, staff, description) VALUES ('A', 'tex@mail.example', 'Packed')")
+        const { stdout } = await shop.service.run("show", "tex+9@mail.example")
+        for (const part of [id!, "tex+2+3@", "tex-1", "tex-2", "Packed"]) assert.ok(stdout.includes(part), `${part}: ${stdout}`)
+        assert.equal((await shop.service.run("erase", "tex+9@mail.example", "--yes")).stdout, `${id}\n`)
+        const [{ dump } = {}] = await shop.query("SELECT schema_to_xml('checkout', false, false, '') AS dump")
+        assert.match(String(dump), /max@/)
+        assert.doesNotMatch(String(dump), /tex[-+@]/)
+    })
+
+    test("an upgrade keeps buyers' IDs and cookies, and a cookie counts only for the address that it verified", async () => {
+        const old = await shop.sibling({ serve: false, config: { support: { addresses: ["boss@mail.example"] } } })
+        await old.query(`CREATE SCHEMA checkout; ${firstSchema} UPDATE checkout.installation SET version = 1;
+            INSERT INTO checkout.buyers VALUES ('second', 'boss+2@mail.example', 'en', now()),
+                ('first', 'boss+1@mail.example', 'en', now() - interval '1 day')`)
+        await old.service.start()
+        const content = `first:${Date.now()}`, secret = readConfig(old.configFile).holdfast.user_secret_file.newest
+        const signature = createHmac("sha256", secret).update(`holdfast-checkout cookie ${content}`).digest("base64url")
+        const cookies = new Map([[`holdfast_checkout=${content}.${signature.slice(0, 32)}`, "boss+1"]])
+        for (const [name, id] of Object.entries({ "boss+3": "first", "boss+2": "second", "boss+1": "first", "boss": "first" })) {
+            const { userId, cookie } = await old.signIn(sale, `${name}@mail.example`)
+            assert.equal(userId, id)
+            cookies.set(cookie, name)
+        }
+        for (const [cookie, name] of cookies) {
+            const page = await (await old.fetch(`/sign-in?sale=${sale}`, undefined, { cookie })).text()
+            assert.ok(page.includes(`Continue as ${name}@`), page)
+        }
+    })
+
+    test("only the raster pictures of the folder are served", async () => {
+        mkdirSync(path.join(shop.dir, "folder.png"))
+        for (const name of ["Größe 1.JPG", "logo.svg", ".hidden.png", "../outside.png"]) writeFileSync(path.join(shop.dir, name), "x")
+        const fetchPicture = (name: string) => shop.fetch(`/pictures/${encodeURIComponent(name)}`)
+        const { status, headers } = await fetchPicture("Größe 1.JPG")
+        assert.deepEqual([status, ...["content-type", "x-content-type-options", "cache-control"].map(name => headers.get(name))],
+            [200, "image/jpeg", "nosniff", "public, max-age=600"])
+        for (const name of ["logo.svg", ".hidden.png", "../outside.png", "..%2Foutside.png", "checkout.toml", "folder.png",
+            "none.png", "a\0.png", `${"x".repeat(300)}.png`]) assert.equal((await fetchPicture(name)).status, 404, name)
+    })
+
+    test("a wrong folder, time zone or path is named", () => {
+        const file = path.join(shop.dir, "wrong.toml")
+        shop.configure({ url: "https://shop.example/:a", time_zone: "Berlin", pictures_dir: "wrong.toml" }, file)
+        assert.throws(() => readConfig(file), /url: .*plain path.*\n.*time_zone: .*Europe.Berlin\n.*pictures_dir: .*folder/)
+    })
+
     test("a form on another site has no effect", async () => {
         const { cookie } = await shop.signIn(sale), token = await linkFor("origin@mail.example")
-        for (const origin of ["https://other.example", "null", `${shop.url}0`]) {
+        for (const origin of ["https://other.example", "null", `${new URL(shop.url).origin}0`]) {
             for (const route of ["/sign-in", "/link", "/continue"]) {
                 const response = await shop.fetch(route, { sale, token, email: "origin@mail.example" }, { origin, cookie })
                 assert.equal(response.status, 403)
             }
         }
-        assert.equal((await shop.fetch("/link", { token }, { origin: shop.url })).status, 303)
+        assert.equal((await shop.fetch("/link", { token }, { origin: new URL(shop.url).origin })).status, 303)
     })
 
     test("an address gets five links an hour, and so do all its +tags together", async () => {
@@ -110,6 +181,7 @@ describe("sign-in", { concurrency: 3 }, () => {
         const from = (client: string) => ask(`client${++serial}@mail.example`, limited, {}, { "X-Forwarded-For": client })
         const statuses = await times(12, index => from(`198.51.100.${index}`))
         assert.deepEqual([count(statuses, 200), count(statuses, 429)], [3, 9])
+        assert.match(await (await limited.fetch("/sign-in", { sale, email: "new@mail.example" })).text(), /from your network/)
 
         limited.configure({ ...config, trusted_proxies: ["127.0.0.0/8", "192.0.2.1"] })
         await limited.service.stop()
@@ -181,7 +253,12 @@ describe("sign-in", { concurrency: 3 }, () => {
             context.after(() => void verifier.close())
             const verify_url = `http://127.0.0.1:${await listen(verifier)}`
             const captcha = { provider, site_key: "site", secret_file: "captcha", verify_url }
-            const guarded = await shop.sibling({ config: { sign_in: { captcha } }, files: { captcha: "hush\n" } })
+            const guarded = await shop.sibling({ prefix: "/shop", config: { sign_in: { captcha } }, files: { captcha: "hush\n" } })
+            const form = `${guarded.url}/sign-in?sale=${sale}`, headers = { host: new URL(shop.cluster.url).host }
+            const inSaleOrigin = await new Promise<IncomingMessage>(resolve => get(form, { headers }, resolve))
+            assert.equal(inSaleOrigin.resume().headers.location, form)
+            guarded.configure({ url: `${shop.cluster.url}/shop/`, sign_in: { captcha } })
+            assert.throws(() => readConfig(guarded.configFile), /sign_in.captcha: .*same origin.*second host name/)
             const page = await (await guarded.fetch(`/sign-in?sale=${sale}`)).text()
             assert.match(page, RegExp(`class="${name}" data-sitekey="site"`))
             for (const [answer, status] of Object.entries({

@@ -42,6 +42,13 @@ export async function receiveStripeEvent(service: Service, request: Request, res
     response.sendStatus(204)
 }
 
+const MAILS = new Map<string, "receipt" | "expired" | "exchanged" | "handed-over">([
+    ["order.paid", "receipt"],
+    ["order.expired", "expired"],
+    ["order.exchange_placed", "exchanged"],
+    ["order.exchanged", "handed-over"],
+])
+
 async function handle(service: Service, event: HoldfastEvent): Promise<void> {
     if (event.type === "sale.changed") {
         if ("drawn" in event.fields) await service.jobs.request(service.db, "draw", event.sale)
@@ -49,8 +56,7 @@ async function handle(service: Service, event: HoldfastEvent): Promise<void> {
     }
     if (!("user" in event && "order" in event && event.order)) return
     if (event.type !== "order.placed") await reconcileSoon(service, "order_id", event.order)
-    const kind = event.type === "order.paid" ? "receipt" : event.type === "order.expired" ? "expired"
-        : event.type === "order.placed" && event.from_line ? "turn" : undefined
+    const kind = event.type === "order.placed" && event.from_line ? "turn" : MAILS.get(event.type)
     if (kind) await queueMail(service, service.db, { kind, order: event.order, sale: event.sale, user: event.user })
 }
 

@@ -53,6 +53,8 @@ export class MailServer {
     onRecipient: (address: string) => void | Promise<void> = () => undefined
     /** Mails that have arrived in full and are not in the inbox yet. */
     parsing = 0
+    /** For tests that kill the service: a mail with the Message-ID of an earlier one stays out of the inbox. */
+    ignoreCopies = false
     throttle: Throttle | undefined
     /** The number of attempts that the throttle has refused. */
     throttled = 0
@@ -137,15 +139,16 @@ export class MailServer {
 
     private async record(to: string[], source: Buffer): Promise<void> {
         this.parsing++
-        const parsed = await simpleParser(source, { skipTextToHtml: true, skipTextLinks: true })
+        const parsed = await simpleParser(source, { skipTextToHtml: true, skipTextLinks: true, skipHtmlToText: true })
         const { subject = "", text = "", messageId = "" } = parsed, kind = parsed.headers.get("x-holdfast-mail")
         const mail = { to, kind: typeof kind === "string" ? kind : "", subject, text, messageId, parsed }
+        this.parsing--
+        if (this.ignoreCopies && this.to(to[0] ?? "").some(earlier => earlier.messageId === messageId)) return
         this.inbox.push(mail)
         for (const address of to.map(address => address.toLowerCase())) {
             this.byAddress.set(address, [...this.to(address), mail])
             this.arrivals.emit(`to ${address}`)
         }
-        this.parsing--
         await this.onMail(mail)
     }
 }

@@ -1,0 +1,56 @@
+// How refusals of mail servers are read, and the pace against a server that throttles.
+import assert from "node:assert/strict"
+import { describe, test } from "node:test"
+import { createTransport } from "nodemailer"
+import { MailPace } from "../src/mail/pace.js"
+import { classifyRefusal, type Refusal } from "../src/mail/refusals.js"
+import { MailServer, type Throttle } from "./support/mail.js"
+
+const REPLIES_TO_RCPT: Record<Refusal, string[]> = {
+    "unknown recipient": ["550 No such user", "550-5.1.1 Check the address\n550 5.1.1 and try again", "550 Unrouteable address",
+        "550 <sender.later@mail.example>: User unknown in relay recipient table", "556 5.1.10 Null MX"],
+    "unresolved recipient": ["450 4.1.2 Domain not found", "450 4.1.1 User unknown"],
+    "throttled": ["550 Please try again later", "550 5.4.5 Daily sending quota exceeded", "550 Too many messages",
+        "550 Unknown user, try again later", "451 Local error", "421 4.7.0 Rate limit exceeded", "452 4.5.3 Too many recipients"],
+    "rejected": ["550 Administrative prohibition", "550", "554 5.7.1 Relay access denied", "552 5.2.2 Over quota",
+        "550 5.1.0 Sender address rejected: User unknown", "553 5.1.8 Sender domain does not exist", "550 Host 5.1.1.9 is blocked",
+        "530 Authentication required"],
+    "temporary": ["450 4.2.1 This mailbox gets mail too fast", "451 4.7.1 Greylisted, try again later", ""],
+}
+
+test("only a reply that says so means an unknown recipient", () => {
+    for (const [meaning, replies] of Object.entries(REPLIES_TO_RCPT)) {
+        for (const response of replies) {
+            const error = { response, responseCode: Number(response.slice(0, 3)) }
+            assert.equal(classifyRefusal({ ...error, command: "RCPT TO" }), meaning, response)
+            assert.doesNotMatch(classifyRefusal({ ...error, command: "MAIL FROM" }), /recipient/, response)
+        }
+    }
+})
+
+const THROTTLES: Throttle[] = [
+    { perSecond: 25 },
+    { perSecond: 25, at: "MAIL", windowMs: 1000, reply: "421 4.4.2 Message submission rate exceeded" },
+    { perSecond: 25, at: "RCPT", windowMs: 2000, reply: "550 Please try again later" },
+]
+
+describe("all mails pass a throttle, with fewer refused attempts than mails", { concurrency: true }, () => {
+    for (const throttle of THROTTLES) {
+        test(JSON.stringify(throttle), async context => {
+            const server = await MailServer.start(), pace = new MailPace()
+            const transport = createTransport(`${server.url}?pool=true&maxConnections=8&maxRequeues=0`)
+            context.after(() => {
+                transport.close()
+                return server.stop()
+            })
+            server.throttle = throttle
+            const send = () => transport.sendMail({ from: "shop@shop.example", to: "ada@mail.example", text: "Hello" })
+            let left = 100
+            await Promise.all(Array.from({ length: 8 }, async () => {
+                while (left-- > 0) await pace.send(send, Infinity, error => classifyRefusal(error) === "throttled")
+            }))
+            assert.equal(server.inbox.length, 100)
+            assert.ok(server.throttled < 100, `${server.throttled} attempts were refused`)
+        })
+    }
+})
