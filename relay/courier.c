@@ -27,13 +27,14 @@
 #include "base/log.h"
 #include "relay/window.h"
 
-#define POLL_MS     50   /* between looks for new events, while there are none */
-#define NOTE_MS     100  /* between notes of what came of events */
-#define PASS_MS     1000 /* between notes of cursors that passed over nothing */
-#define DUE_MS      1000 /* between looks for refused events whose time has come */
-#define AGAIN_MS    1000 /* between sessions */
-#define RETRIES_MAX 256  /* refused events that are read at once */
-#define ANSWERS_MAX 64   /* taken at once */
+#define POLL_MS     50    /* between looks for new events, while there are none */
+#define NOTE_MS     100   /* between notes of what came of events */
+#define PASS_MS     1000  /* between notes of cursors that passed over nothing */
+#define DUE_MS      1000  /* between looks for refused events whose time has come */
+#define AGAIN_MS    1000  /* between sessions */
+#define CHECK_MS    10000 /* between connection checks of an idle sink */
+#define RETRIES_MAX 256   /* refused events that are read at once */
+#define ANSWERS_MAX 64    /* taken at once */
 
 /* An event in a slot of the window. */
 struct sending {
@@ -58,17 +59,18 @@ struct courier {
     struct outbox_shard shards[SHARDS_MAX];
     struct outbox_notes notes;
     struct backoff backoff;
-    uint64_t answers;                 /* that the sink ever gave */
-    uint64_t answers_then;            /* the same, when it was last away or silent */
-    uint64_t undelivered;             /* rows */
-    uint64_t look_ms, due_ms;         /* when next */
-    uint64_t noted_ms;                /* when last */
-    uint32_t unnoted;                 /* events of which there is something to note */
-    struct log_repeat given_up;       /* all are in the outbox: holdfastctl outbox list */
-    char gone[SINK_ERROR_SIZE];       /* what the sink said when it wanted no more */
-    char trouble[OUTBOX_ERROR_SIZE];  /* with PostgreSQL, as last told */
-    char away[SINK_ERROR_SIZE];       /* why the sink is away; empty: it is not */
-    char noted_away[SINK_ERROR_SIZE]; /* the same, as PostgreSQL has it */
+    uint64_t answers;                   /* that the sink ever gave */
+    uint64_t answers_then;              /* the same, when it was last away or silent */
+    uint64_t answers_checked;           /* the same, when the last check began */
+    uint64_t undelivered;               /* rows */
+    uint64_t look_ms, due_ms, check_ms; /* when next */
+    uint64_t noted_ms;                  /* when last */
+    uint32_t unnoted;                   /* events of which there is something to note */
+    struct log_repeat given_up;         /* all are in the outbox: holdfastctl outbox list */
+    char gone[SINK_ERROR_SIZE];         /* what the sink said when it wanted no more */
+    char trouble[OUTBOX_ERROR_SIZE];    /* with PostgreSQL, as last told */
+    char away[SINK_ERROR_SIZE];         /* why the sink is away; empty: it is not */
+    char noted_away[SINK_ERROR_SIZE];   /* the same, as PostgreSQL has it */
 };
 
 enum session {
@@ -215,6 +217,18 @@ static void send_events(struct courier *c, uint64_t now_ms)
     }
 }
 
+/* Without this, a receiver that has stopped would go unnoticed until the next event. */
+static void check_idle_sink(struct courier *c, uint64_t now_ms)
+{
+    if (window_in_flight(c->window) > 0 || c->backoff.tried.away) {
+        c->check_ms = now_ms + CHECK_MS;
+    } else if (now_ms >= c->check_ms) {
+        c->check_ms = now_ms + CHECK_MS;
+        c->answers_checked = c->answers;
+        sink_check(c->sink);
+    }
+}
+
 /* ---- collect ---- */
 
 /* What may stand in the log of an answer. */
@@ -271,7 +285,7 @@ static void put_back(struct courier *c, const struct answer *a, uint64_t now_ms)
 
 static void end_rest(struct courier *c)
 {
-    if (c->backoff.tried.away) {
+    if (c->away[0] != '\0') {
         log_info("sink=%s is available again", name_of(c));
     }
     c->away[0] = '\0';
@@ -309,12 +323,30 @@ static void take_answer(struct courier *c, const struct answer *a, uint64_t now_
     pthread_mutex_lock(&c->lock);
     c->figures.answers[outcome]++;
     c->figures.dead += s->pause_ms == LADDER_END;
-    c->figures.away = c->backoff.tried.away;
+    c->figures.away = c->away[0] != '\0';
     histogram_add(&c->figures.duration, clock_monotonic_ns() - s->sent_ns);
     pthread_mutex_unlock(&c->lock);
     if (outcome == OUTCOME_DELIVERED && !s->event->retried) {
         forget(s); /* its cursor is all there is to note */
     }
+}
+
+/* A failed check is reported, but delays no event. What events have shown in the meantime takes precedence. */
+static void apply_check(struct courier *c, const struct answer *a)
+{
+    if (c->backoff.tried.away || c->answers > c->answers_checked) {
+        return;
+    }
+    bool failed = a->error[0] != '\0';
+    if (!failed) {
+        end_rest(c);
+    } else if (c->away[0] == '\0') {
+        log_warn("sink=%s is unavailable error=\"%s\"", name_of(c), a->error);
+    }
+    str_copy(c->away, sizeof c->away, str_from(a->error));
+    pthread_mutex_lock(&c->lock);
+    c->figures.away = failed;
+    pthread_mutex_unlock(&c->lock);
 }
 
 /* Waits up to timeout_ms for the first answer. */
@@ -326,7 +358,11 @@ static void collect_answers(struct courier *c, uint64_t timeout_ms)
         count = sink_collect(c->sink, answers, ANSWERS_MAX, timeout_ms);
         uint64_t now_ms = clock_monotonic_ms();
         for (size_t i = 0; i < count; i++) {
-            take_answer(c, &answers[i], now_ms);
+            if (answers[i].slot == SINK_CHECK_SLOT) {
+                apply_check(c, &answers[i]);
+            } else {
+                take_answer(c, &answers[i], now_ms);
+            }
         }
         timeout_ms = 0;
     } while (count == ANSWERS_MAX);
@@ -403,6 +439,7 @@ static enum session serve(struct courier *c)
         if (next == SESSION_GOES_ON) {
             if (!ending) {
                 send_events(c, now_ms);
+                check_idle_sink(c, now_ms);
             }
             bool more = c->look_ms <= now_ms && window_room(c->window) >= COURIER_SLOTS / 2;
             collect_answers(c, more && !ending ? 0 : POLL_MS);

@@ -16,6 +16,7 @@
 
 #define SINK_ERROR_SIZE 256
 #define SINK_SOURCE     "/holdfast" /* of the CloudEvents, unless configured */
+#define SINK_CHECK_SLOT UINT32_MAX  /* in the answer to sink_check */
 
 enum outcome {
     OUTCOME_DELIVERED,
@@ -51,6 +52,7 @@ struct sink_kind {
     void (*send)(struct sink *s, uint32_t slot, const struct event *e);
     size_t (*collect)(struct sink *s, struct answer *answers, size_t max, uint64_t timeout_ms);
     void (*close)(struct sink *s);
+    void (*check)(struct sink *s); /* optional */
 };
 
 /* Copies nothing but the secrets: texts are borrowed until sink_close. Connects when there is
@@ -64,6 +66,15 @@ struct sink *sink_nats_open(const struct sink_config *config, char error[static 
 static inline void sink_send(struct sink *s, uint32_t slot, const struct event *e)
 {
     s->kind->send(s, slot, e);
+}
+
+/* Opens a connection and closes it again, without sending a request. The answer has SINK_CHECK_SLOT, and an error if that
+ * failed. Does nothing while a check is under way, or if the kind has none. */
+static inline void sink_check(struct sink *s)
+{
+    if (s->kind->check != NULL) {
+        s->kind->check(s);
+    }
 }
 
 /* Waits up to timeout_ms for the first answer; returns how many there are. */

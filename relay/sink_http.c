@@ -44,6 +44,8 @@ struct sink_http {
     struct text line;
     uint32_t requests_count;
     struct request *free, *requests;
+    struct request check; /* only connects */
+    bool checking;
 };
 
 static size_t body_cb(char *data, size_t size, size_t count, void *ctx)
@@ -96,6 +98,32 @@ static void send_event(struct sink *sink, uint32_t slot, const struct event *e)
     CHECK(curl_multi_add_handle(s->multi, r->easy) == CURLM_OK);
 }
 
+static void start_check(struct sink *sink)
+{
+    struct sink_http *s = container_of(sink, struct sink_http, sink);
+    if (!s->checking) {
+        s->checking = true;
+        s->check.error[0] = '\0';
+        CHECK(curl_multi_add_handle(s->multi, s->check.easy) == CURLM_OK);
+    }
+}
+
+static void describe_failure(const struct request *r, CURLcode result, struct answer *a)
+{
+    snprintf(a->error, sizeof a->error, "%.200s",
+             r->error[0] != '\0' ? r->error : curl_easy_strerror(result));
+}
+
+static void finish_check(struct sink_http *s, CURLcode result, struct answer *a)
+{
+    *a = (struct answer){.slot = SINK_CHECK_SLOT};
+    if (result != CURLE_OK) {
+        describe_failure(&s->check, result, a);
+    }
+    curl_multi_remove_handle(s->multi, s->check.easy); /* This closes the connection. */
+    s->checking = false;
+}
+
 static void judge(const struct request *r, CURLcode result, struct answer *a)
 {
     long status = 0;
@@ -115,8 +143,7 @@ static void judge(const struct request *r, CURLcode result, struct answer *a)
         snprintf(a->error, sizeof a->error, "HTTP %ld%s%s", status, r->said[0] != '\0' ? ": " : "",
                  r->said);
     } else {
-        snprintf(a->error, sizeof a->error, "%.200s",
-                 r->error[0] != '\0' ? r->error : curl_easy_strerror(result));
+        describe_failure(r, result, a);
     }
 }
 
@@ -130,6 +157,10 @@ static size_t take_answers(struct sink_http *s, struct answer *answers, size_t m
         CURLcode result = message->data.result;
         CHECK(message->msg == CURLMSG_DONE);
         curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &r);
+        if (r == &s->check) {
+            finish_check(s, result, &answers[count++]);
+            continue;
+        }
         judge(r, result, &answers[count++]);
         curl_multi_remove_handle(s->multi, r->easy);
         curl_slist_free_all(r->headers);
@@ -163,6 +194,8 @@ static void close_sink(struct sink *sink)
         curl_easy_cleanup(r->easy);
         curl_slist_free_all(r->headers);
     }
+    curl_multi_remove_handle(s->multi, s->check.easy);
+    curl_easy_cleanup(s->check.easy);
     curl_multi_cleanup(s->multi);
     text_close(&s->line);
     free(s->requests);
@@ -205,7 +238,7 @@ static CURLcode prepare(struct request *r, const struct sink_config *config)
 
 struct sink *sink_http_open(const struct sink_config *config, char error[static SINK_ERROR_SIZE])
 {
-    static const struct sink_kind kind = {send_event, collect, close_sink};
+    static const struct sink_kind kind = {send_event, collect, close_sink, start_check};
     struct sink_http *s = calloc(1, sizeof *s);
     CHECK(s != NULL && config->in_flight_max > 0);
     *s = (struct sink_http){
@@ -215,10 +248,12 @@ struct sink *sink_http_open(const struct sink_config *config, char error[static 
         .multi = curl_multi_init(),
         .requests_count = config->in_flight_max,
         .requests = calloc(config->in_flight_max, sizeof *s->requests),
+        .check = {.easy = curl_easy_init()},
     };
-    CHECK(s->multi != NULL && s->requests != NULL);
-    curl_multi_setopt(s->multi, CURLMOPT_MAXCONNECTS, (long)config->in_flight_max);
-    CURLcode rv = CURLE_OK;
+    CHECK(s->multi != NULL && s->requests != NULL && s->check.easy != NULL);
+    curl_multi_setopt(s->multi, CURLMOPT_MAXCONNECTS, (long)config->in_flight_max + 1);
+    curl_easy_setopt(s->check.easy, CURLOPT_CONNECT_ONLY, 1L);
+    CURLcode rv = prepare(&s->check, config);
     for (uint32_t i = config->in_flight_max; i-- > 0;) {
         struct request *r = &s->requests[i];
         r->easy = curl_easy_init();

@@ -374,7 +374,7 @@ static void close_sink(struct sink *sink)
 
 struct sink *sink_nats_open(const struct sink_config *config, char error[static SINK_ERROR_SIZE])
 {
-    static const struct sink_kind kind = {send_event, collect, close_sink};
+    static const struct sink_kind kind = {send_event, collect, close_sink, NULL};
     struct sink_nats *s = calloc(1, sizeof *s);
     CHECK(s != NULL && config->in_flight_max > 0);
     *s = (struct sink_nats){

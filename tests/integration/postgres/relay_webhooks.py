@@ -167,6 +167,25 @@ def test_nobody_is_there_yet(outbox):
     outbox.wait_until_noted("late")
 
 
+def test_an_idle_receiver_stops(outbox):
+    """The relay notices without any event that one receiver stops and another starts. It sends them no request."""
+    def away():
+        return outbox.sql("SELECT sink FROM holdfast.sink_status() WHERE trouble_ms IS NOT NULL").split()
+    stopping, port = Receiver(port=free_port()), free_port()
+    outbox.add_sink("stopping", stopping.url)
+    outbox.add_sink("starting", f"http://127.0.0.1:{port}/events")
+    relay = outbox.relay()
+    wait("one is unavailable", lambda: away() == ["starting"])
+    wait("the check has closed its connection", lambda: {c.fileno() for c in list(stopping.connections)} == {-1})
+    stopping.close()
+    starting = Receiver(port=port)
+    wait("the other one is unavailable", lambda: away() == ["stopping"])
+    wait("monitoring sees it", lambda: relay.metric("holdfast_outbox_away", sink="stopping") == 1)
+    assert not stopping.requests and not starting.requests
+    outbox.emit(10)
+    starting.wait_for(10)
+
+
 def test_one_event_gets_no_answer(outbox):
     """The receiver hangs at one event and takes all others: it is the event that is refused."""
     stuck = {5}
