@@ -83,7 +83,7 @@ class Shop:
                     self.send_response(200)
                     self.send_header("Content-Type", "image/svg+xml")
                     self.end_headers()
-                    self.wfile.write(PICTURE)
+                    self.wfile.write(PICTURE.replace(b"30", b"80") if "tall" in self.path else PICTURE)
                     return
                 if not self.path.startswith("/pay"):
                     self.send_error(404)
@@ -100,8 +100,9 @@ class Shop:
             def sign_in(self, sale):
                 """Every visitor is Mia."""
                 page = f"http://127.0.0.1:{stage.ports['public']}/s/{urllib.parse.quote(sale, safe='')}"
+                token = "" if self.path.endswith("&sign_out=1") else stage.user_token("mia", sign_out=True)
                 self.send_response(303)
-                self.send_header("Location", f"{page}#token={stage.user_token('mia')}")
+                self.send_header("Location", f"{page}#token={token}")
                 self.end_headers()
 
             def product_page(self):

@@ -27,7 +27,6 @@ export function paintFace(element) {
     setPicture(element, $(".logo"), page.logo_url, page.shop ?? words.receipt.home)
     setText($(".home span"), $(".logo").hidden && (page.shop ?? (home.href && words.receipt.home)))
     setText($(".about"), page.description)
-    setText($(".note"), page.price_note)
     setPicture(element, $(".picture img"), page.picture_url, page.picture_text)
     $(".sale").classList.toggle("pictured", !$(".picture img").hidden || hasPicture(element))
     colour.replaceSync(/^#\w+$/.test(page.accent) ? `:host{--shop:${page.accent}}` : "")

@@ -19,6 +19,8 @@ function takeQuery() {
     }
 }
 
+const signInUrl = () => sale.dataset.signIn.replaceAll("{sale}", encodeURIComponent(id))
+
 function signIn(event) {
     if (event.detail.claim) return /* this page has no captcha */
     event.preventDefault()
@@ -26,26 +28,51 @@ function signIn(event) {
     try {
         localStorage.setItem(QUERY_NAME, location.search)
     } catch { /* the visitor returns to the plain page */ }
-    location.assign(sale.dataset.signIn.replaceAll("{sale}", encodeURIComponent(id)))
+    location.assign(signInUrl())
+}
+
+function signOut() {
+    const url = new URL(signInUrl(), location.href)
+    url.searchParams.set("sign_out", "1")
+    useToken("")
+    location.assign(url)
+}
+
+/* Whether the token says that its issuer can end the buyer's session. */
+function offersSignOut(token) {
+    try {
+        return JSON.parse(atob(token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"))).sign_out === true
+    } catch {
+        return false
+    }
+}
+
+/* An empty token makes the buyer a visitor. */
+function useToken(token) {
+    try {
+        if (token) sessionStorage.setItem(NAME, token)
+        else sessionStorage.removeItem(NAME)
+    } catch { /* the browser keeps nothing: the link has to be opened again after a reload */ }
+    sale.signOut = sale.dataset.signIn && offersSignOut(token) ? signOut : null
+    sale.token = token
 }
 
 function takeToken() {
-    const found = /^#token=([\w.-]+)$/.exec(location.hash)
+    const found = /^#token=([\w.-]*)$/.exec(location.hash)
     if (found) {
         history.replaceState(null, "", location.pathname + takeQuery())
-        try {
-            sessionStorage.setItem(NAME, found[1])
-        } catch { /* the browser keeps nothing: the link has to be opened again after a reload */ }
-        sale.token = found[1]
+        useToken(found[1])
     }
     return found
 }
 
-if (!takeToken()) {
+function restoreToken() {
     try {
-        sale.token = sessionStorage.getItem(NAME)
+        useToken(sessionStorage.getItem(NAME))
     } catch { /* as above */ }
 }
+
+if (!takeToken()) restoreToken()
 const query = new URLSearchParams(location.search)
 sale.setAttribute("paying", query.get("paying") ?? "")
 if (sale.dataset.signIn) sale.addEventListener("holdfast-token-needed", signIn)
@@ -55,6 +82,8 @@ const page = document.documentElement, languages = (page.dataset.languages ?? pa
 const fitting = tag => [tag, primary(tag)].find(l => languages.includes(l)) ?? languages.find(l => primary(l) === primary(tag))
 page.lang = [query.get("lang") ?? "", ...navigator.languages].map(fitting).find(Boolean) ?? languages[0]
 addEventListener("hashchange", takeToken)
+/* After a sign-out, the Back button must not bring back a page that still has the token. */
+addEventListener("pageshow", event => event.persisted && sale.signOut && restoreToken())
 sale.addEventListener("holdfast-state", event => {
     const { headline, title, lang } = event.detail
     document.title = title ? `${headline} · ${title}` : headline

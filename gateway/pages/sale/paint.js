@@ -47,7 +47,7 @@ export function build(element) {
         /* The second tap of a double tap never meets a button that has just changed its meaning. */
         if (main.ariaDisabled === "true" || element.state !== "open" && performance.now() - element.since < 500) return
         if (ENDED.includes(element.state) || element.state === "signin" && !element.run.knowsHow) leave(element)
-        else if (mustChoose(element)) $(".choice input:not(:disabled), .choice button").focus()
+        else if (mustChoose(element)) showChoice($)
         else element.press()
     }
     $(".more").onclick = () => {
@@ -55,6 +55,7 @@ export function build(element) {
         else if (["paid", "paying"].includes(element.state)) element.dismiss()
         else import("./@{calendar.js}").then(({ saveDate }) => saveDate(titleOf(element), element.run.sale, element.until)).catch(() => {})
     }
+    $(".out").onclick = () => element.signOut() /* Only the hosted page sets it. */
     $(".print").onclick = () => print()
     $("details").ontoggle = () => import("./@{draw.js}").then(draw => draw.explain(element, formatter)).catch(() => $("details").open = false)
     stay.onclick = () => dialog.close()
@@ -64,6 +65,14 @@ export function build(element) {
     }
     buildExchange(element, $)
     return $
+}
+
+/* Below a large picture, the choice can be hidden behind the button. */
+function showChoice($) {
+    const first = $(".choice input:not(:disabled), .choice button")
+    first.focus()
+    $(".choice").scrollIntoView({ block: "nearest" })
+    first.scrollIntoView({ block: "nearest" })
 }
 
 /* Back to the shop; if nobody knows the way, with the number of the paid order. */
@@ -190,6 +199,24 @@ function noteOf({ run, words }, state) {
     return canRetry && !run.lost && run.note !== "SKU_HAS_PARTS" && (words.notes[run.note] ?? words.notes.other)
 }
 
+/* The shop's note on the price, such as "plus delivery", is repeated at the button because the heading may be out of sight.
+ * It does not apply to a total that already includes the order's extras. */
+function paintPriceNote({ $, page }, { order }, state) {
+    const note = !order?.extras?.length && page.price_note
+    const buying = order ? isToPay(state) : ![...VISITING, ...ENDED].includes(state)
+    setText($(".note"), note)
+    setText($("#charges"), buying && !$(".main").hidden && note)
+}
+
+/* On a narrow screen the picture shrinks once there is an order. The panel takes over its room, so the button stays in place. */
+function paintPictureSize({ $ }, ordered) {
+    const panel = $(".panel")
+    if (ordered && !$(".ordered")) {
+        panel.style.setProperty("--with-picture", `${panel.getBoundingClientRect().bottom - $(".top").getBoundingClientRect().bottom}px`)
+    }
+    $(".sale").classList.toggle("ordered", ordered)
+}
+
 /* On a wide screen the button stands below the text. It must not jump up when the countdown goes. */
 function holdHeight(panel) {
     if (getComputedStyle(panel).flexGrow === "0") panel.style.setProperty("--tallest", `${panel.getBoundingClientRect().height}px`)
@@ -234,15 +261,18 @@ export function paint(element) {
     $(".sale").lang = words.lang
     $(".sale").classList.remove("early")
     paintFace(element)
+    paintPictureSize(element, !!d.order)
     const texts = {
         h1: titleOf(element), "slot p": sale && priceOf(element, d, state, f), h2: view.head,
         ".lead": view.noLine ? words.notes.SKU_HAS_PARTS : noteOf(element, state) || view.lead,
         ".main": view.noLine ? "" : homeOf(element) && ENDED.includes(state) ? words.receipt.home : homeOf(element) && state === "signin" && !d.leads ? words.visit
             : state === "paid" ? words.receipt.copy : mustPick && !run.lost ? words.pick
             : state === "sold_out" && choice.name ? f.fill(words.wait_for, choice) : view.main,
+        ".out": element.signOut && words.sign_out,
         ".more": !d.waits && view.more, summary: words.proof.question, "dialog h2": ask[0], "dialog p": ask[1], "dialog .link": ask[2], "dialog .main": ask[3],
     }
     for (const selector in texts) setText($(selector), texts[selector])
+    paintPriceNote(element, d, state)
     main.ariaDisabled = String(!!waits)
     main.classList.toggle("busy", !!(view.busy || waits && !view.off))
     main.classList.toggle("calm", mustPick)

@@ -11,7 +11,7 @@ import tempfile
 
 import harness  # noqa: F401
 import axe
-from buyers import DESKTOP, PATIENCE_S, STRANGE_TITLE, Buyer, browser, check_log, put_sale, run, visit
+from buyers import DESKTOP, PATIENCE_S, PHONE, STRANGE_TITLE, Buyer, browser, check_log, orders_of, put_sale, run, visit
 from clients.times import at
 from clusters.signals import frozen
 from gateway_harness import Wire
@@ -198,6 +198,60 @@ def test_in_a_browser(cluster, driver, shop):
     assert buyer.run("return $('.picture img').checkVisibility() && $('.logo').alt") == "Halden"
     buyer.run("e.insertAdjacentHTML('beforeend', '<img slot=picture alt=Ours src=/own.svg>')")
     assert buyer.run("return !$('.picture img').checkVisibility() && e.querySelector('img').checkVisibility()")
+
+
+def picture_size(buyer):
+    """Returns the width and height at which the picture is drawn. It must not be cropped."""
+    fit, *size = buyer.run("""const img = e.querySelector("img") ?? $(".picture img"), box = img.getBoundingClientRect()
+        const scale = Math.min(box.width / img.naturalWidth, box.height / img.naturalHeight)
+        return [getComputedStyle(img).objectFit, img.naturalWidth * scale, img.naturalHeight * scale]""")
+    assert fit == "contain", fit
+    return size
+
+
+def is_in_sight(buyer, selector):
+    return buyer.run(f"""const node = $({selector!r}), box = node.getBoundingClientRect()
+        return node.contains(e.shadowRoot.elementFromPoint(box.left + box.width / 2, box.bottom - 2))""")
+
+
+def test_large_picture(cluster, driver, shop):
+    """It is whole, and large until the buyer has ordered. The button does not move, and leads to the sizes below the picture."""
+    cluster.stage.put_sku("XL", 10)
+    for sale, screen, least_px in (("wide", PHONE, 280), ("tall", (390, 844), 380), ("wide-small", (320, 480), 190),
+                                   ("wide-desktop", DESKTOP, 550), ("tall-desktop", DESKTOP, 660)):
+        put_sale(cluster, sale, offers=[{"sku": sku, "unit_price": 12900} for sku in ("A", "XL")])
+        set_page(cluster, sale, picture_url=f"{shop.url}/{sale}.svg", price_note="Plus delivery")
+        buyer = visit(driver, cluster.stage, sale, "ann", screen, sees="open")
+        cluster.wait("the picture is there", lambda buyer=buyer: all(picture_size(buyer)))
+        size, place = picture_size(buyer), buyer.button_place()
+        assert max(size) >= least_px and is_in_sight(buyer, ".act .main"), (sale, size)
+        buyer.press()
+        assert is_in_sight(buyer, ".kind"), sale
+        buyer.choose("XL")
+        buyer.press()
+        buyer.wait("pending")
+        assert round(max(picture_size(buyer))) == (round(max(size)) if screen == DESKTOP else 60), sale
+        assert abs(buyer.button_place()[1] - place[1]) < 1 and is_in_sight(buyer, "h2"), (sale, place, buyer.button_place())
+
+
+def test_notes(cluster, driver, shop):
+    """The price note is at the button until the total has the extras. An order's note is in the API, but not on the page."""
+    put_sale(cluster, "noted")
+    set_page(cluster, "noted", price_note="Plus <b>delivery</b>")
+    buyer = visit(driver, cluster.stage, "noted", "ann", sees="open")
+    cluster.wait("the note is at the button", lambda: buyer.text("#charges") == "Plus <b>delivery</b>")
+    assert is_in_sight(buyer, "#charges")
+    buyer.press()
+    buyer.wait("pending")
+    assert buyer.text(".act .main") == "Pay €2.50" and is_in_sight(buyer, "#charges")
+    order = orders_of(cluster, "noted", "ann")[0]["order_id"]
+    cluster.ctl("order", "set", order, "--extra", "Shipping=490", "--note", "may be a reseller")
+    cluster.wait("the page has the total", lambda: buyer.ask() or buyer.text(".act .main") == "Pay €7.40")
+    assert "delivery" not in buyer.text(".sale") and "reseller" not in buyer.text(".sale")
+    as_ann = {"Authorization": f"Bearer {cluster.stage.user_token('ann')}"}
+    own = cluster.stage.expect(200, "GET", f"/v1/orders/{order}?consistency=strong", headers=as_ann)
+    assert own.json["note"] == "may be a reseller"
+    assert "The sale page does not show it" in " ".join(cluster.ctl("order", "set", "--help").stdout.split())
 
 
 def test_from_a_shared_link(cluster, driver, shop):

@@ -32,6 +32,26 @@ def sign_in(buyer, state):
     buyer.wait(state)
 
 
+def test_sign_out(cluster, driver, shop):
+    """Only a token with the claim offers it. The next person at the computer does not get the order back."""
+    put_sale(cluster, "library")
+    place(cluster, "library", "mia")
+    buyer = visit(driver, cluster.stage, "library", "ann", sees="open")
+    assert not buyer.node(".out").is_displayed()
+    page = driver.current_url
+    driver.get(page + "#token=")
+    buyer.wait("signin")
+    sign_in(buyer, "pending")
+    driver.get(page + "?again")
+    buyer.wait("pending")
+    buyer.node(".out").click()
+    cluster.wait("the shop has sent the visitor back", lambda: driver.current_url == page)
+    for step in (driver.refresh, driver.back, driver.back):
+        step()
+        buyer.wait("signin")
+        assert not buyer.node(".out").is_displayed()
+
+
 def test_pre_orders(cluster, driver, shop):
     """Without any stock, buyers order as many units as the offers may oversell."""
     stage = cluster.stage
