@@ -39,7 +39,8 @@ static const struct {
     {BODY(LIST_LEASES), SHOP},
     {BODY(GET_DENIAL), SHOP | CREDENTIAL_SUPPORT},
     {BODY(LIST_DENIALS), SHOP},
-    {BODY(LIST_SINKS), CREDENTIAL_READS_SINKS},
+    /* Those who refund orders need to know whether the checkout service returns the money. */
+    {BODY(LIST_SINKS), CREDENTIAL_READS_SINKS | CREDENTIAL_READS_ORDERS},
     {BODY(LIST_AUDIT_LOG), CLUSTER},
     {BODY(LIST_REVOKED), CLUSTER},
     {BODY(MARKED_DIGEST), CLUSTER},

@@ -207,7 +207,7 @@ ON_ADMINISTRATION = [
           body="DenialPut", key="optional", subject="DENIAL"),
     Route("DELETE /v1/denylist/{user}", "removeDenial", "denylist_remove", "", "Unblock a user", {204: ""}, key="optional",
           subject="DENIAL"),
-    Route("GET /v1/sinks", "listSinks", "sinks_list", "manager operator " + READERS,
+    Route("GET /v1/sinks", "listSinks", "sinks_list", "support finance manager operator " + READERS,
           "Get the delivery status of webhooks and other event receivers", "SinkPage"),
     Route("GET /v1/caller", "getCaller", "caller_get", "payments support finance manager warehouse operator " + READERS,
           "Get the name, role and permitted routes of this API key", "Caller"),

@@ -3,25 +3,14 @@
 
 #include "gateway/api/upstream/reads.h"
 #include "gateway/api/upstream/upstream.h"
-
-#define LAG_MAX_MS                                                                                 \
-    30000 /* a sink that is further behind is not keeping up, or no relay serves it */
-
-static const char *state_of(const Holdfast__Sink *s)
-{
-    return !s->enabled              ? "disabled"
-           : s->away                ? "away"
-           : s->lag_ms > LAG_MAX_MS ? "behind"
-           : s->retry + s->dead > 0 ? "refusing"
-                                    : "delivering";
-}
+#include "net/client/sink_health.h"
 
 static void write_sink(struct json_writer *w, const Holdfast__Sink *s)
 {
     json_object_begin(w);
     json_put(w, "name", text, str_from(s->name));
     json_put(w, "kind", text, str_from(s->kind));
-    json_put(w, "state", text, str_from(state_of(s)));
+    json_put(w, "state", text, str_from(sink_health_of(s).state));
     if (s->trouble[0] != '\0') {
         json_put(w, "reason", text, str_from(s->trouble));
     }

@@ -5,8 +5,9 @@
  * is wrong, and no other. */
 import { ask, may, Refusal, signIn, SignedOut, signOut, whoAmI } from "./api.js"
 import { showCharts } from "./charts.js"
+import { isCheckout, readSinks } from "./checkout.js"
 import { readChanges, showHistory } from "./history.js"
-import { needsOfSinks, readMoney, readSinks, showEvents, showMoney, showNodes } from "./machines.js"
+import { needsOfSinks, readMoney, showEvents, showMoney, showNodes } from "./machines.js"
 import "./orders.js"
 import { $, clock, now, put, setClock } from "./parts.js"
 import { readSales, showSales, titleOf } from "./sales.js"
@@ -41,11 +42,14 @@ async function readSeldom() {
 /* Without a node that answers there is none. */
 const learnTime = () => ask("/v1/time").then(answer => setClock(answer.time), () => {})
 
-/* For roles that do not see the cluster: whether orders are taken is for everybody. */
+/* For roles that do not see the cluster: whether buyers can order and pay. */
 async function showReadiness() {
     await learnTime()
     const ready = (await fetch("/readyz", { cache: "no-store", signal: AbortSignal.timeout(PAUSE_MS) })).ok
-    showVerdict(ready ? "ok" : "stop", ready ? "Accepting orders." : "This gateway is not accepting orders.", [])
+    if (!ready) return showVerdict("stop", "This gateway is not accepting orders.", [])
+    await reading
+    const needs = needsOfSinks(seldom.sinks.filter(isCheckout))
+    showVerdict(needs.length ? "warn" : "ok", "Accepting orders.", needs)
 }
 
 /* While the cluster is in trouble, this takes longer than a round: the first line does not wait for it. */

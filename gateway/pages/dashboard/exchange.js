@@ -1,5 +1,6 @@
 /* Exchange and hand-over: asks for the new articles or the new buyer, then confirms what happens to the units and the money. */
 import { ask } from "./api.js"
+import { refundAdvice } from "./checkout.js"
 import { $, list, make, put } from "./parts.js"
 import { change, confirm, tell } from "./question.js"
 
@@ -37,7 +38,7 @@ function aboutMoney(order, difference, sum) {
             + (difference && order.extras?.length ? " Its extras, such as delivery and discounts, are removed." : "")
     }
     return difference > 0 ? `The new articles cost ${sum(difference)} more. The buyer does not pay for that.`
-        : difference < 0 ? `The new articles cost ${sum(-difference)} less. Refund that amount, less its share of any discount, through your payment platform.`
+        : difference < 0 ? `The new articles cost ${sum(-difference)} less. The buyer gets that amount back, less its share of any discount. ${refundAdvice().before}`
         : "No money changes hands."
 }
 
@@ -61,5 +62,5 @@ export async function exchange(order, name, sum) {
     const done = restock && await change(`/v1/orders/${order.order_id}/exchange`,
         { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false } })
     return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
-        + (done.refunded_now > 0 ? ` Now refund ${sum(done.refunded_now)} through your payment platform.` : "") }
+        + (done.refunded_now > 0 ? ` ${refundAdvice().after(sum(done.refunded_now))}` : "") }
 }

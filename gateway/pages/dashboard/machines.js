@@ -1,5 +1,6 @@
 /* What runs behind the sales: the nodes, the receivers of events, and the money that must go back. */
-import { ask, askList, may } from "./api.js"
+import { askList, may } from "./api.js"
+import { isCheckout, refundAdvice } from "./checkout.js"
 import { $, bytes, count, duration, list, make, money, now, number, put, row, sentence, show } from "./parts.js"
 import { change, confirm, tell } from "./question.js"
 
@@ -37,8 +38,15 @@ const TROUBLES = { refusing: "refuses some events", behind: "is behind: it is sl
 const lacksEvents = s => s.state !== "delivering" && !(s.state === "disabled" && !s.reason)
 const nameOf = s => `${s.kind === "nats" ? "NATS" : s.kind} ${s.name}`
 
+function needOf(s) {
+    if (isCheckout(s) && s.state === "away") {
+        return { what: "The checkout service is unavailable.", more: "Buyers cannot sign in or pay, and refunds wait. Start holdfast-checkout, or check its log.", why: s.reason }
+    }
+    return { what: sentence(`${nameOf(s)} ${TROUBLES[s.state]}`), why: s.reason }
+}
+
 /* What somebody must look at, in the words of the verdict. */
-export const needsOfSinks = sinks => sinks.filter(lacksEvents).map(s => ({ what: sentence(`${nameOf(s)} ${TROUBLES[s.state]}`), why: s.reason }))
+export const needsOfSinks = sinks => sinks.filter(lacksEvents).map(needOf)
 
 function sinkRow(s) {
     const refused = [[s.events_refused, "to retry"], [s.events_dead, "given up"]].filter(([n]) => n).map(([n, what]) => `${number(n)} ${what}`)
@@ -79,9 +87,8 @@ export function showMoney(payments) {
     const oldest = Math.min(...payments.map(p => Date.parse(p.received_at) || Infinity))
     $(".money").hidden = !payments.length
     put($(".money p"), count(payments.length, "payment") + (payments.length >= 500 ? " and more" : "") + (oldest < Infinity ? `, the oldest ${duration(now() - oldest)} ago` : ""))
+    put($(".money .advice"), refundAdvice().listed)
     const doubtful = payments.filter(p => p.review_reason).length
     put($(".money .review"), doubtful ? `Check ${count(doubtful, "payment")} before you refund: the money may have paid an order that is no longer on record. Look for REVIEW in holdfastctl payment list.` : "")
     show($(".money ul"), sumsOf(payments).map(sum => make("li", { textContent: sum })))
 }
-
-export const readSinks = async () => (await ask("/v1/sinks")).items

@@ -1,6 +1,7 @@
 /* Support: one field for whatever a buyer has at hand. Each order that is found shows what can be done with it now, and why
  * nothing else can. */
 import { ask, askList, may, Refusal } from "./api.js"
+import { refundAdvice } from "./checkout.js"
 import { articleOf, exchange, heldLines, unitsOf } from "./exchange.js"
 import { $, count, duration, list, make, moment, money, now, put, sentence, show } from "./parts.js"
 import { change, confirm } from "./question.js"
@@ -55,7 +56,7 @@ async function extend(order) {
 
 async function cancel(order) {
     const free = heldUnits(order) === 1 ? "is" : "are"
-    const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} released immediately. The buyer owes nothing. If a payment still arrives, you must refund it.`, "Cancel the order")
+    const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} released immediately. The buyer owes nothing. ${refundAdvice().late}`, "Cancel the order")
     return sure && await change(`/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
 }
 

@@ -1,5 +1,6 @@
 /* Refund and restock: asks for the units and the money, then confirms what happens to both. */
 import { ask } from "./api.js"
+import { refundAdvice } from "./checkout.js"
 import { articleOf, heldLines, unitsOf } from "./exchange.js"
 import { $, decimalsOf, list, make, put } from "./parts.js"
 import { change, confirm, tell } from "./question.js"
@@ -69,13 +70,13 @@ export async function refund(order, name, sum, sale) {
     const chosen = paid ? await choose(`Refund ${name}`, held, sale, money) : { lines: [] }
     if (!chosen) return ""
     const { body, amount, text } = plan(chosen, held, sale, money), units = unitsOf(chosen.lines)
-    const sentences = [text, amount !== 0 && "holdfast moves no money: refund it through your payment platform.", held.length === 0 && "The order holds no units."]
+    const sentences = [text, amount !== 0 && refundAdvice(order).before, held.length === 0 && "The order holds no units."]
     const label = `What becomes of the ${units === 1 ? "unit" : `${units} units`}?`
     const answer = await confirm(`Refund ${name}?`, sentences.filter(Boolean).join(" "), amount === undefined ? "Refund" : `Refund ${sum(amount)}`,
         units > 0 ? { label, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
     const done = answer && await change(`/v1/orders/${order.order_id}/refund`, { ...body, restock: answer === "yes" })
     return done && `${name} is ${done.status === "refunded" ? "refunded" : "partly refunded"}. `
-        + (done.refunded_now > 0 ? `Now refund ${sum(done.refunded_now)} through your payment platform.` : "No money goes back.")
+        + (done.refunded_now > 0 ? refundAdvice(order).after(sum(done.refunded_now)) : "No money goes back.")
 }
 
 /* The same for an order whose money has already gone back, for example at the payment platform. */

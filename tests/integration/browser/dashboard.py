@@ -93,7 +93,7 @@ class Gateway(http.server.ThreadingHTTPServer):
     def __init__(self, sales, role):
         self.sales, self.asked, self.draw = sales, collections.Counter(), "sealed"
         self.cluster, self.role, self.orders, self.changed, self.silent = {}, role, [], [], False
-        self.history, self.archive_away = [], False
+        self.history, self.archive_away, self.sinks = [], False, []
         self.routes = [r.target for r in routes.ROUTES if r.who == "anyone" or role in (*r.who.split(), "admin")]
         super().__init__(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -111,6 +111,8 @@ class Gateway(http.server.ThreadingHTTPServer):
             answer = {**HEALTHY, "time": at(0), **self.cluster}
             answer["orders"] = {**answer["orders"], "until": at(0)}
             return {name: value for name, value in answer.items() if value is not None}
+        if path == "/v1/sinks":
+            return {"items": self.sinks}
         if path == "/v1/sales/lots/draw":
             return {"sale_id": "lots", "state": self.draw, "source": "the number of Sunday"}
         if path.endswith("/changes"):
@@ -155,7 +157,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif not gateway.allows("GET", url.path):
             gateway.asked["refused"] += 1
             self.send(403, json.dumps({"code": "FORBIDDEN"}), "application/problem+json")
-        elif "cursor=archive" in url.query:
+        elif "cursor=archive" in url.query or url.path == "/v1/sinks" and gateway.sinks is None:
             self.send(503, json.dumps({"code": "ARCHIVE_AWAY"}), "application/problem+json")
         else:
             answer = gateway.answer(url.path, dict(urllib.parse.parse_qsl(url.query)))
@@ -187,10 +189,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 @contextlib.contextmanager
-def dashboard(driver, *sales, role="admin", sees=".sale", cluster=()):
-    """Somebody is signed in, and looks at these sales."""
+def dashboard(driver, *sales, role="admin", sees=".sale", cluster=(), sinks=()):
+    """Somebody is signed in, and looks at these sales. With sinks=None, the list of sinks is unavailable."""
     gateway = Gateway(list(sales), role)
-    gateway.cluster = dict(cluster)
+    gateway.cluster, gateway.sinks = dict(cluster), sinks
     driver.get(f"http://127.0.0.1:{gateway.server_port}/dashboard")
     eventually(driver, lambda: driver.find_element(By.CSS_SELECTOR, ".key input").is_displayed(), "nobody is asked for a key")
     driver.find_element(By.CSS_SELECTOR, ".key input").send_keys("hf_key" + Keys.ENTER)
@@ -448,7 +450,7 @@ def press_with_keys(driver, *words):
 def test_orders(driver):
     """One field for an order, a reference and a buyer. What is possible now asks first, and says what becomes of the units and
     the money. All of it with the keyboard alone."""
-    with dashboard(driver, *SEVENTEEN, role="support") as gateway:
+    with dashboard(driver, *SEVENTEEN, role="support", sees=".verdict.ok") as gateway:
         gateway.orders = [order(1, "pending_payment", reference="H-1"), order(2, "paid"), order(3, "expired")]
         assert find(driver, "nobody") == "No order, reference or buyer matches “nobody”."
         assert find(driver, "0C4M7A1C00R02") == find(driver, "H-1") == "1 order."
@@ -492,6 +494,31 @@ def test_orders_without_postgres(driver):
         for text, says in (("ann.berg", "2 orders. " + older), ("H-1", "1 order. " + older), ("nobody", older)):
             assert find(driver, text) == says, (text, text_of(driver, ".find p"))
         check_log(driver, "status of 503")
+
+
+def test_checkout_service(driver):
+    """Roles that refund learn that the service is stopped, and that it handles late payments. See also dashboard_checkout.py."""
+    stopped = {"name": "checkout", "kind": "webhook", "state": "away"}
+    for role in ("support", "finance"):
+        with dashboard(driver, *SEVENTEEN, role=role, sees=".verdict.warn", sinks=[stopped]) as gateway:
+            assert text_of(driver, "h1") == "Accepting orders. The checkout service is unavailable."
+            gateway.orders = [order(1, "refund_due"), order(2, "pending_payment")]
+            find(driver, "ann.berg")
+            press_with_keys(driver, "Refund…")
+            assert "Continue only if the buyer already has the money." in text_of(driver, ".ask p")
+            if role == "support":
+                press_with_keys(driver, "Go back", "Cancel order…")
+                assert text_of(driver, ".ask p").endswith("the checkout service refunds it.")
+
+
+def test_unknown_who_refunds(driver):
+    with dashboard(driver, *SEVENTEEN, role="finance", sees=".verdict.ok", sinks=None) as gateway:
+        gateway.orders = [order(1, "paid")]
+        find(driver, "ann.berg")
+        press_with_keys(driver, "Refund…", "Continue")
+        eventually(driver, lambda: "Unless you use the checkout service" in text_of(driver, ".ask p"), "only one case is named")
+        driver.get("about:blank")
+        driver.get_log("browser")  # It has the responses with status 503.
 
 
 def test_roles(driver):

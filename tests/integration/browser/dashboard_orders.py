@@ -15,6 +15,7 @@ import first_format
 from buyers import browser, check_log
 from cluster import Cluster
 from dashboard import eventually, press_with_keys, resize, text_of
+from processes import wait
 
 LABEL = "<b>Voucher</b>"
 
@@ -48,7 +49,7 @@ def exchange(driver, c, order, skus, user, button):
     eventually(driver, lambda: text_of(driver, ".ask .go") == button, f"no button says {button}")
     question = text_of(driver, ".ask p")
     press_with_keys(driver, button)
-    new = c.wait("the order is exchanged", lambda: c.ctl_json("order", "get", order)["replaced_by"])
+    new = wait("the order is exchanged", lambda: c.ctl_json("order", "get", order)["replaced_by"])
     wait_for_card(driver, new, "paid")
     return question, new
 
@@ -190,6 +191,7 @@ def check_payment_under_way(driver, c):
 def main(build):
     with Cluster(build, nodes=1, holdfastd=first_format.program(build, 5)) as c, browser() as driver:
         c.stage.wait_ready()
+        c.ctl("cluster", "database", "none", "--yes")
         c.stage.put_sku("seat", 100)
         c.stage.put_sku("programme", 7)
         for sku in ("adult", "child"):

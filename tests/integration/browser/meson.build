@@ -11,6 +11,8 @@ endforeach
 test('dashboard', needs, args: [in_browser, files('dashboard.py')], suite: 'main', priority: 1, timeout: 300)
 test('dashboard-orders', needs, args: [in_browser, files('dashboard_orders.py'), meson.project_build_root()],
   suite: 'browser', timeout: 300, depends: [holdfast_gateway, format_5, holdfastctl])
+test('dashboard-checkout', needs, args: [in_browser, files('dashboard_checkout.py'), meson.project_build_root()],
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
 test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
   timeout: 300)
 test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],

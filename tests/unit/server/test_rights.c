@@ -114,7 +114,7 @@ static const struct row requests[] = {
     {"nag.....vs", BODY(LIST_LEASES)},
     {"nag...s.vs", BODY(GET_DENIAL)},
     {"nag.....vs", BODY(LIST_DENIALS)},
-    {"nagom...vs", BODY(LIST_SINKS)},
+    {"nagom.sfvs", BODY(LIST_SINKS)},
     {"na.o....v.", BODY(LIST_AUDIT_LOG)},
     {"na.o....v.", BODY(LIST_REVOKED)},
     {"na.o....v.", BODY(MARKED_DIGEST)},

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "net/client/backup_health.h"
+#include "tools/ctl/cluster/sinks.h"
 #include "tools/ctl/cluster/survey.h"
 #include "tools/ctl/core/shell.h"
 
@@ -173,6 +174,10 @@ enum ctl_exit cluster_status(struct ctl *ctl)
     json_t *record = survey_summarize(ctl, &s, &draws_count);
     json_t *problems = json_incref(json_object_get(record, "problems"));
     json_t *warnings = json_incref(json_object_get(record, "warnings"));
+    /* Like the backup's warning, these are kept out of "warnings". */
+    bool has_sinks = s.view.leader != NULL && s.view.leader->persister_configured;
+    json_t *sink_warnings = has_sinks ? sinks_read_warnings(ctl) : json_null();
+    json_object_set(record, "sink_warnings", sink_warnings);
     if (for_people && s.view.leader == NULL) { /* programs get the 0 */
         json_object_set_new(record, "leader_id", json_null());
         json_object_set_new(record, "term", json_null());
@@ -193,6 +198,7 @@ enum ctl_exit cluster_status(struct ctl *ctl)
     survey_say_waiting(&s);
     say_problems(problems, draws_count);
     say_warnings(warnings);
+    say_warnings(sink_warnings);
     const char *backup_warning = backup_health_of(&s.view).warning;
     if (backup_warning != NULL) {
         ctl_say("warning: %s", backup_warning);
@@ -201,6 +207,7 @@ enum ctl_exit cluster_status(struct ctl *ctl)
     rv = s.view.leader != NULL && json_array_size(problems) == 0 ? CTL_OK : CTL_FAILURE;
     json_decref(problems);
     json_decref(warnings);
+    json_decref(sink_warnings);
     survey_close(&s);
     return rv;
 }

@@ -215,7 +215,8 @@ static const struct ctl_command general_commands[] = {
      "  - A limit of the cluster has been reached.\n"
      "  - A draw is waiting for its public value.\n"
      "\n"
-     "Lines marked 'warning:' report conditions that will need attention soon. A cluster whose\n"
+     "Lines marked 'warning:' report conditions that will need attention soon, and webhooks\n"
+     "that are unavailable or behind. They do not change the exit status. A cluster whose\n"
      "status begins with 'degraded' still accepts orders, unless the status says otherwise.",
      "holdfastctl status\n",
      .role = CTL_OPERATOR, .run = cluster_status},

@@ -193,6 +193,9 @@ static const struct ctl_command rows[] = {
      "and shows only once. A nats:// or tls:// URL refers to a NATS broker with JetStream,\n"
      "which needs no signing secret.\n"
      "\n"
+     "Use the name 'checkout' only for the checkout service. If a webhook has that name, staff\n"
+     "are told that the service executes their refunds.\n"
+     "\n"
      "The credentials of a sink are stored unencrypted in the database and are never shown.",
      "holdfastctl webhook add points https://points.example/holdfast --type order.paid --type order.refunded\n"
      "holdfastctl webhook add bus nats://127.0.0.1:4222 --from-start\n",

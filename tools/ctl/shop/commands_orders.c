@@ -134,7 +134,8 @@ static const struct ctl_command rows[] = {
      "\n"
      "If a paid order is exchanged for cheaper units, the difference is recorded as a refund.\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
-     "your payment platform. More expensive units require --waive-difference.\n"
+     "your payment platform, unless you use the checkout service, which does that for you.\n"
+     "More expensive units require --waive-difference.\n"
      "\n"
      "After a hand-over, the previous owner has none of the order's units. If --line omits\n"
      "some, the command names them first. At a terminal, it then asks for confirmation, unless\n"
@@ -163,8 +164,8 @@ static const struct ctl_command rows[] = {
     {"order set", "change the details of an order, or close it to exchanges",
      "Changes the reference or the note of an order. The reference is the shop's own\n"
      "identifier for the order: 1 to 64 bytes of printable text. It does not have to be\n"
-     "unique, and 'order list' can search for it. The note is free text that both the shop and\n"
-     "the buyer can see.\n"
+     "unique, and 'order list' can search for it. The note is free text. The sale page does\n"
+     "not show it, but it is not private: the buyer can read it through the API.\n"
      "\n"
      "--extra replaces all extras of an unpaid order, such as delivery, tax and discounts, and\n"
      "changes its total. A discount has a negative amount.\n"
@@ -190,7 +191,7 @@ static const struct ctl_command rows[] = {
      "From data format 6 on, --line with --amount refunds these units for that amount.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
-     "your payment platform.",
+     "your payment platform, unless you use the checkout service, which does that for you.",
      "holdfastctl order refund 00000G0008041 --restock --reason returned\n"
      "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
@@ -223,6 +224,7 @@ static const struct ctl_command rows[] = {
     {"payment list", "list payments to refund",
      "Lists the payments that must be refunded. These payments arrived too late, had the wrong\n"
      "amount, were for an order that was cancelled or already paid, or matched no order.\n"
+     "The checkout service refunds its own payments, or mails you if it cannot.\n"
      "\n"
      "A payment with a review reason may have paid its order after all. Check your own records\n"
      "before you refund it.",
@@ -236,7 +238,7 @@ static const struct ctl_command rows[] = {
      "refund, its status becomes refunded. Repeating the command has no effect.\n"
      "\n"
      "This command does not transfer money. Refund the payment through your payment platform\n"
-     "first.",
+     "first. The checkout service does not refund a payment that you have marked.",
      "holdfastctl payment returned ch_81\n",
      OPERANDS({"PAYMENT", CTL_TEXT, NULL, "payment id", .flags = CTL_REQUIRED}),
      .role = CTL_WRITER, .run = payment_returned_run},

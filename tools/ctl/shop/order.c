@@ -1,8 +1,10 @@
 /* order list|place|pay|cancel|replace|exchange|extend|set|refund. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -10,6 +12,7 @@
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 #include "proto/record/order_text.h"
+#include "tools/ctl/cluster/sinks.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/shop/item_options.h"
@@ -20,6 +23,25 @@
 static json_t *record_of_reply(const struct reply *r)
 {
     return ctl_json_alias(json_pack("{s:o}", "id", ctl_json_order(r->order)), "order_id", "id");
+}
+
+static void say_checkout_refunds(const char *money)
+{
+    ctl_say("the checkout service refunds %s at Stripe: do not refund it yourself, unless the "
+            "order was paid too late or outside the service",
+            money);
+}
+
+/* The checkout service does not execute a refund whose reason begins with the word "manual". */
+static bool is_manual(const char *reason)
+{
+    if (reason == NULL) {
+        return false;
+    }
+    size_t length = strlen("manual");
+    reason += strspn(reason, " ");
+    return strncasecmp(reason, "manual", length) == 0 && !isalnum((unsigned char)reason[length]) &&
+           reason[length] != '_';
 }
 
 static void print_refund(struct ctl *ctl, const struct reply *r)
@@ -34,6 +56,12 @@ static void print_refund(struct ctl *ctl, const struct reply *r)
                     "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
                     "refunded_amount:money=TOTAL REFUNDED",
                     record, r);
+    if (r->amount > 0 && !is_manual(ctl_text(ctl, "reason")) &&
+        sinks_find_refunder(ctl) == REFUNDER_CHECKOUT) {
+        char money[MONEY_TEXT_SIZE], currency[CURRENCY_SIZE + 1] = "";
+        memcpy(currency, r->currency, CURRENCY_SIZE);
+        say_checkout_refunds(money_format(r->amount, currency, money));
+    }
 }
 
 static enum ctl_exit submit(struct ctl *ctl, struct command *command)
@@ -205,6 +233,10 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
         ctl_say("if the difference is delivery, tax or a discount, give it with --extra");
     }
     if (same_currency && p->amount - p->refunded_amount >= o->amount) {
+        if (sinks_find_refunder(ctl) == REFUNDER_CHECKOUT) {
+            ctl_say("if the checkout service took this payment, it refunds all of it: check at "
+                    "Stripe before you continue");
+        }
         order_id_format(o->id, order);
         ctl_hint("%sholdfastctl payment returned %s, then: holdfastctl order pay %s "
                  "--idempotency-key %s-again",
@@ -343,6 +375,19 @@ enum ctl_exit order_replace_run(struct ctl *ctl)
     return rv == CTL_OK ? submit(ctl, &command) : rv;
 }
 
+static void say_who_refunds_difference(struct ctl *ctl, const char *money, bool replayed)
+{
+    enum refunder refunder = sinks_find_refunder(ctl);
+    if (refunder == REFUNDER_CHECKOUT) {
+        say_checkout_refunds(money);
+        return;
+    }
+    ctl_say("the new units cost less: refund %s to the buyer through your payment platform%s%s",
+            money, replayed ? ", unless you already have" : "",
+            refunder == REFUNDER_UNKNOWN ? "; if you use the checkout service, leave that to it"
+                                         : "");
+}
+
 static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
 {
     char money[MONEY_TEXT_SIZE], first[ORDER_ID_TEXT_SIZE], currency[CURRENCY_SIZE + 1] = "";
@@ -355,9 +400,8 @@ static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
     if (paid && r->refunded_amount > 0) {
         memcpy(currency, r->currency, CURRENCY_SIZE);
         order_id_format(r->token, first);
-        ctl_say("the new units cost less: refund %s to the buyer through your payment platform%s",
-                money_format(r->refunded_amount, currency, money),
-                (r->flags & REPLY_REPLAYED) != 0 ? ", unless you already have" : "");
+        say_who_refunds_difference(ctl, money_format(r->refunded_amount, currency, money),
+                                   (r->flags & REPLY_REPLAYED) != 0);
         ctl_hint("holdfastctl order payments %s shows the payment", first);
     }
 }

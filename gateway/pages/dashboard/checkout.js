@@ -1,0 +1,42 @@
+/* Who returns the money of a refund: the staff, or the checkout service. If both do, the buyer is refunded twice.
+ *
+ * The service is recognized by the name of its webhook, as in tools/ctl/cluster/sinks.c. The list of webhooks comes from
+ * PostgreSQL. Until it has been read once, the advice covers both cases. */
+import { ask } from "./api.js"
+
+export const isCheckout = sink => sink.kind === "webhook" && sink.name === "checkout"
+
+/* before, after: around a refund. late: about a payment for a cancelled order. listed: about the payments to refund. */
+const BY_STAFF = {
+    before: "holdfast moves no money: refund it through your payment platform.",
+    after: sum => `Now refund ${sum} through your payment platform.`,
+    late: "If a payment still arrives, you must refund it.",
+    listed: "",
+}
+const BY_CHECKOUT = {
+    before: "The checkout service makes the refund at Stripe.",
+    after: sum => `The checkout service refunds ${sum} at Stripe. Do not refund it yourself, unless the order was paid outside the service.`,
+    late: "If a payment still arrives, the checkout service refunds it.",
+    listed: "The checkout service refunds its own payments, and mails you about any that it leaves to you.",
+}
+const BY_EITHER = {
+    before: "Unless you use the checkout service, you must refund it through your payment platform.",
+    after: sum => `Now refund ${sum} through your payment platform, unless you use the checkout service, which does that for you.`,
+    late: "If a payment still arrives, it must be refunded.",
+    listed: "",
+}
+/* Refunding an order that was paid too late takes its payment off the list from which the service works. */
+const INSTEAD_OF_CHECKOUT = {
+    before: "The checkout service refunds a late payment by itself, but not after you record the refund here. Continue only if the buyer already has the money.",
+    after: sum => `Check at your payment platform that ${sum} has gone back to the buyer.`,
+}
+
+let advice = BY_EITHER
+
+export async function readSinks() {
+    const { items } = await ask("/v1/sinks")
+    advice = items.some(isCheckout) ? BY_CHECKOUT : BY_STAFF
+    return items
+}
+
+export const refundAdvice = order => order?.status === "refund_due" && advice !== BY_STAFF ? INSTEAD_OF_CHECKOUT : advice

@@ -1,0 +1,76 @@
+/* See sinks.h. */
+#include "tools/ctl/cluster/sinks.h"
+
+#include <string.h>
+
+#include "net/client/sink_health.h"
+
+/* Returns NULL if the list is unavailable. The caller frees the response. */
+static Holdfast__Response *read_sinks(struct ctl *ctl, uint64_t timeout_ms)
+{
+    Holdfast__ListSinks body = HOLDFAST__LIST_SINKS__INIT;
+    Holdfast__Response *response = NULL;
+    const char *wrong;
+    if (ctl_may(ctl, CREDENTIAL_READS_SINKS | CREDENTIAL_READS_ORDERS) &&
+        ctl_ask_quietly(ctl, ASK(LIST_SINKS, &body, CLIENT_TARGET_LEADER, .timeout_ms = timeout_ms),
+                        &response, &wrong) == CTL_OK) {
+        return response;
+    }
+    ctl_free(response);
+    return NULL;
+}
+
+static bool is_checkout(const Holdfast__Sink *s)
+{
+    return strcmp(s->kind, "webhook") == 0 && strcmp(s->name, "checkout") == 0;
+}
+
+enum refunder sinks_find_refunder(struct ctl *ctl)
+{
+    Holdfast__Response *response = read_sinks(ctl, ctl->timeout_ms);
+    if (response == NULL) {
+        return REFUNDER_UNKNOWN;
+    }
+    enum refunder refunder = REFUNDER_STAFF;
+    for (size_t i = 0; i < response->sinks->n_items; i++) {
+        if (is_checkout(response->sinks->items[i])) {
+            refunder = REFUNDER_CHECKOUT;
+        }
+    }
+    ctl_free(response);
+    return refunder;
+}
+
+static json_t *describe(const Holdfast__Sink *s, const char *warning)
+{
+    struct text t = TEXT_INIT;
+    if (is_checkout(s) && s->away) {
+        text_appendf(&t, "the checkout service is unavailable, so buyers cannot sign in or pay");
+    } else {
+        text_appendf(&t, "%s %s %s", s->kind, s->name, warning);
+    }
+    if (s->trouble[0] != '\0') {
+        text_appendf(&t, " (%s)", s->trouble);
+    }
+    json_t *sentence = ctl_json_text(text_cstring(&t));
+    text_close(&t);
+    return sentence;
+}
+
+json_t *sinks_read_warnings(struct ctl *ctl)
+{
+    Holdfast__Response *response = read_sinks(ctl, ctl_node_patience_ms(ctl));
+    if (response == NULL) {
+        return json_null();
+    }
+    json_t *warnings = json_array();
+    for (size_t i = 0; i < response->sinks->n_items; i++) {
+        const Holdfast__Sink *s = response->sinks->items[i];
+        const char *warning = sink_health_of(s).warning;
+        if (warning != NULL) {
+            json_array_append_new(warnings, describe(s, warning));
+        }
+    }
+    ctl_free(response);
+    return warnings;
+}

@@ -1,0 +1,22 @@
+/* sinks: what commands learn from the nodes' list of webhooks and other sinks.
+ *
+ * The checkout service is recognized by the name of its webhook, as in gateway/pages/dashboard/checkout.js. The list comes
+ * from PostgreSQL, so it can be unavailable while the cluster works. That never fails a command. */
+#ifndef TOOLS_CTL_CLUSTER_SINKS_H
+#define TOOLS_CTL_CLUSTER_SINKS_H
+
+#include "tools/ctl/core/ctl.h"
+
+/* Who returns the money of a recorded refund. */
+enum refunder {
+    REFUNDER_STAFF,
+    REFUNDER_CHECKOUT,
+    REFUNDER_UNKNOWN,
+};
+
+enum refunder sinks_find_refunder(struct ctl *ctl);
+
+/* Returns an array with a sentence for each sink that needs attention, or JSON null if the list is unavailable. */
+json_t *sinks_read_warnings(struct ctl *ctl);
+
+#endif
