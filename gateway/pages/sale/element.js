@@ -210,10 +210,12 @@ class HoldfastSale extends HTMLElement {
     }
 
     /* The gateway closes idle connections, and a crowd that reconnected at the opening would make it wait for their handshakes.
-     * So each page asks at a random moment of the last minute. */
+     * So each page asks at a random moment of the last minute before each opening. */
     reconnectIn() {
-        const left_ms = Date.parse(this.run.data?.sale?.opens_at) - this.clock.now()
-        return left_ms > 60000 ? left_ms - 10000 - Math.random() * 45000 : Infinity
+        const sale = this.run.data?.sale ?? {}
+        const openings = sale.eligibility_required ? [sale.eligibility_opens_at, sale.opens_at, sale.open_to_all_at] : [sale.opens_at]
+        const ahead_ms = openings.map(time => Date.parse(time) - this.clock.now()).filter(left_ms => left_ms > 60000)
+        return Math.min(...ahead_ms) - 10000 - Math.random() * 45000 /* Infinity if there is none */
     }
 
     askIn(wait_ms) {

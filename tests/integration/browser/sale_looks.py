@@ -268,6 +268,17 @@ def test_what_contradicts(cluster, driver, shop):
             assert text not in seen, f"{state} {changes}: the page says {text!r}\n{seen}"
 
 
+def test_reconnects_before_each_opening(cluster, driver, shop):
+    """The next request is 10 to 55 s before the nearest opening, even if the gateway allows a longer wait."""
+    times = {"eligibility_opens_at": -900, "opens_at": -600, "open_to_all_at": 9000}
+    with prepared_page(cluster, driver) as show:
+        for opening in times:
+            answer = changed("soon", {"sale": {**times, opening: 3000}, "next_ms": 20000000})
+            show(answer).run("e.clock.now = () => Date.parse(answer.time); e.askIn = wait_ms => window.wait_ms = wait_ms")
+            early_ms = show(answer).run(f"return Date.parse(answer.sale.{opening}) - e.clock.now() - wait_ms")
+            assert 10000 <= early_ms <= 55000, (opening, early_ms)
+
+
 def test_places_are_spoken(cluster, driver, shop):
     """Whoever does not see the page hears that the line moves."""
     with prepared_page(cluster, driver) as show:
