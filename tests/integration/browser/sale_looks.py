@@ -272,10 +272,13 @@ def test_reconnects_before_each_opening(cluster, driver, shop):
     """The next request is 10 to 55 s before the nearest opening, even if the gateway allows a longer wait."""
     times = {"eligibility_opens_at": -900, "opens_at": -600, "open_to_all_at": 9000}
     with prepared_page(cluster, driver) as show:
+        show(prepared("soon")).run("""const start = setTimeout
+            window.delays = {}
+            window.setTimeout = (callback, ms) => { const id = start(callback, ms); delays[id] = ms; return id }
+            e.clock.now = () => Date.parse(answer.time)""")
         for opening in times:
             answer = changed("soon", {"sale": {**times, opening: 3000}, "next_ms": 20000000})
-            show(answer).run("e.clock.now = () => Date.parse(answer.time); e.askIn = wait_ms => window.wait_ms = wait_ms")
-            early_ms = show(answer).run(f"return Date.parse(answer.sale.{opening}) - e.clock.now() - wait_ms")
+            early_ms = show(answer).run(f"return Date.parse(answer.sale.{opening}) - e.clock.now() - delays[e.next]")
             assert 10000 <= early_ms <= 55000, (opening, early_ms)
 
 
