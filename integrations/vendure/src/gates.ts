@@ -15,6 +15,9 @@ export class HoldfastGates {
     /** Returns the reason why the order cannot proceed to payment. This spares buyers a payment that would be returned. */
     async beforePayment(ctx: RequestContext, order: Order): Promise<string | undefined> {
         if (dropLines(order).length === 0) return
+        // A payment plug-in's webhook, which has no session, makes this transition after the platform has taken the money.
+        // A refusal would lose the payment, so `placed` and holdfast decide instead.
+        if (ctx.apiType !== "shop" && !ctx.session) return
         const link = await this.db.getRepository(ctx, HoldfastLink).findOneBy({ orderId: order.id })
         const refusal = mismatch(order, link?.reservation)
         if (refusal) return refusal

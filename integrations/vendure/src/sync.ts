@@ -90,8 +90,13 @@ export class HoldfastSync {
         const path = { order: link.reservationId! }
         const { taken, refunded } = money(order)
         const open = order.payments.some(payment => payment.state === "Authorized" || payment.state === "Error")
-        if (link.state === "cart" && order.state === "Cancelled") {
-            await this.holdfast.call("cancelOrder", { path }).catch(ignore("ORDER_NOT_CANCELLABLE"))
+        if (link.state === "cart") {
+            if (order.state === "Cancelled") {
+                await this.holdfast.call("cancelOrder", { path }).catch(ignore("ORDER_NOT_CANCELLABLE"))
+            }
+            if (taken > refunded) {
+                await this.note(ctx, order, link, "A payment does not cover the cart. Refund it unless the rest is paid.")
+            }
         } else if (link.state === "refused") {
             if (open || taken > refunded) return this.note(ctx, order, link, "Refused. Return its payment by hand.")
             await this.holdfast.call("paymentReturned", { path: { payment: paymentId(order) } }).catch(ignore("NOT_FOUND"))

@@ -187,6 +187,53 @@ test("a late payment that was settled directly is refunded, and stays listed unt
     assert.deepEqual(platform.get(buyer.code), ["charge 12490", "refund 12490"])
 })
 
+test("Vendure's Stripe plug-in, which takes the money before the gate", { concurrency: true }, t => Promise.all([
+    t.test("refunds a late payment", async () => {
+        const buyer = await lateBuyer(), intent = await buyer.openStripe()
+        await buyer.payAtStripe(intent)
+        await buyer.reaches("Cancelled", "refunded")
+        assert.deepEqual(intent.refunds, [12490])
+    }),
+    t.test("leaves a late payment on the list while Stripe refuses its refund", async () => {
+        const buyer = await lateBuyer(), intent = await buyer.openStripe()
+        intent.refusesRefunds = true
+        await buyer.payAtStripe(intent)
+        await buyer.noted(/Return its payment by hand/)
+        const { items } = await holdfast.call("listPayments", { query: { state: "to_return" } })
+        assert.equal(items.find(item => item.payment_id === `vendure-${buyer.code}`)?.amount, 12490)
+        intent.refusesRefunds = false
+        await refund(buyer, 12490)
+        await buyer.reaches("Cancelled", "refunded")
+        assert.deepEqual(intent.refunds, [12490])
+    }),
+    t.test("sells nothing without a reservation", async () => {
+        const [drop, buyer] = [await createDrop(1), await Buyer.register()]
+        await change(buyer, `addItemToOrder(productVariantId: ${drop.variant}, quantity: 1)`)
+        assert.equal(await buyer.proceed(), "HOLDFAST_NO_RESERVATION")
+        const intent = await buyer.openStripe()
+        await buyer.payAtStripe(intent)
+        await buyer.noted(/HOLDFAST_NO_RESERVATION/)
+        assert.deepEqual([(await buyer.inVendure()).state, intent.refunds, await available(drop)], ["Cancelled", [12490], 1])
+    }),
+    t.test("tells the staff about a payment for a cart that has grown since", async () => {
+        const buyer = await Buyer.atPayment(await createDrop(1)), intent = await buyer.openStripe()
+        await change(buyer, `addItemToOrder(productVariantId: ${socks}, quantity: 1)`)
+        await buyer.payAtStripe(intent)
+        await buyer.noted(/does not cover the cart/)
+        assert.equal((await buyer.inHoldfast()).status, "pending_payment")
+    }),
+]).then(() => undefined))
+
+test("a payment at Stripe is recorded while holdfast is away, and its order ships afterwards", async () => {
+    const buyer = await Buyer.atPayment(await createDrop(1)), intent = await buyer.openStripe()
+    network.away = true
+    await buyer.payAtStripe(intent)
+    network.away = false
+    await synchronized(buyer.id)
+    await ship(buyer)
+    assert.deepEqual([(await buyer.inHoldfast()).status, intent.refunds], ["paid", []])
+})
+
 test("while holdfast is away nothing is captured or shipped, and afterwards the orders go on", async () => {
     const drop = await createDrop(3)
     const [authorized, direct] = [await Buyer.atPayment(drop), await Buyer.atPayment(drop)]

@@ -2,16 +2,19 @@
 import { Holdfast } from "@holdfast/client"
 import { Demo, until } from "@holdfast/fixture"
 import * as vendure from "@vendure/core"
+import { StripePlugin } from "@vendure/payments-plugin/package/stripe/index.js"
 import { once } from "node:events"
 import http from "node:http"
 import type { AddressInfo } from "node:net"
 import { HoldfastPlugin } from "../src/index.js"
 import { HoldfastLink } from "../src/link.js"
+import { startStripe, STRIPE_ARGUMENTS } from "./stripe.js"
 
 process.env.VENDURE_DISABLE_TELEMETRY = "true"
 /** Vendure's public address in the gateway's configuration. A Browser goes to Vendure's port instead. */
 const SHOP = "https://shop.example"
 const cluster = new Demo()
+const stripe = await startStripe()
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the answers of GraphQL and holdfastctl
 export type Json = any
 
@@ -102,7 +105,7 @@ export async function start(): Promise<void> {
         paymentOptions: { paymentMethodHandlers: [card] },
         schedulerOptions: { runTasksInWorkerOnly: false },
         logger: new vendure.DefaultLogger({ level: vendure.LogLevel.Error }),
-        plugins: [vendure.DefaultSchedulerPlugin.init(), HoldfastPlugin.init({
+        plugins: [vendure.DefaultSchedulerPlugin.init(), StripePlugin.init({}), HoldfastPlugin.init({
             url: cluster.url, apiUrl: `http://127.0.0.1:${await listen(proxy)}`, key,
             userSecret: cluster.secret("user-token"), checkoutSecret: cluster.secret("checkout"),
             signInUrl: "/storefront/sign-in?next={next}", checkoutUrl: "/storefront/checkout",
@@ -117,7 +120,10 @@ export async function start(): Promise<void> {
         defaultLanguage: vendure.LanguageCode.en, defaultZone: "Europe", collections: [],
         countries: [{ code: "DE", name: "Germany", zone: "Europe" }], taxRates: [{ name: "Standard", percentage: 19 }],
         shippingMethods: [{ name: "Parcel", price: 490 }],
-        paymentMethods: [{ name: "card", handler: { code: "card", arguments: [] } }],
+        paymentMethods: [
+            { name: "card", handler: { code: "card", arguments: [] } },
+            { name: "stripe", handler: { code: "stripe", arguments: STRIPE_ARGUMENTS } },
+        ],
     })
     await admin.ask(`mutation { login(username: "anna", password: "test") { __typename } }`)
 }
@@ -139,5 +145,6 @@ export async function relink(reservationId: string, to: string): Promise<void> {
 export async function stop(): Promise<void> {
     await app?.close()
     proxy.close().closeAllConnections()
+    stripe.close().closeAllConnections()
     await cluster.stop()
 }

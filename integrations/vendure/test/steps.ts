@@ -3,6 +3,7 @@ import { Holdfast, type Schemas } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
 import { admin, Browser, ctl, holdfast, type Json, urls } from "./shop.js"
+import { announcePayment, type Intent, intents } from "./stripe.js"
 
 const RESULT = "{ __typename ... on ErrorResult { errorCode message } }"
 let serial = 0
@@ -91,6 +92,17 @@ export class Buyer extends Browser {
 
     pay(metadata = ""): Promise<void> {
         return change(this, `addPaymentToOrder(input: {method: "card", metadata: {${metadata}}})`)
+    }
+
+    /** Stripe's plug-in does not need the order to be past the gate, and makes that transition itself after the payment. */
+    async openStripe(): Promise<Intent> {
+        if ((await this.inVendure()).state !== "AddingItems") await change(this, `transitionOrderToState(state: "AddingItems")`)
+        return intents.get(await this.ask("mutation { createStripePaymentIntent }")) ?? assert.fail("there is no PaymentIntent")
+    }
+
+    async payAtStripe(intent: Intent): Promise<void> {
+        assert.equal(await announcePayment(urls.vendure, intent), 200)
+        assert.equal((await this.inVendure()).payments.length, 1)
     }
 
     inHoldfast(): Promise<Schemas["Order"]> {
