@@ -230,6 +230,14 @@ def test_a_slow_reader_holds_little_memory(stage):
         check_download(plain)
 
 
+def test_a_client_that_stops_reading_loses_its_call(stage):
+    stage.restart("--write-timeout", "200ms")
+    for wire in both_protocols(stage):
+        wire.send(stage.request_bytes("GET", "/shop/"))
+        Call().respond(with_length(CONTENT))
+        wait_until_released(stage)
+
+
 def test_a_hanging_service_leaves_room_for_orders(stage):
     stage.restart("--requests-max", "16", "--buffers-max", "8MiB", "--limit", "all any at-once 2")
     with contextlib.ExitStack() as stack:
