@@ -16,7 +16,7 @@ const RECORDS = {
     sign_in_links: `SELECT created_at AS at, client, email FROM checkout.links WHERE ${inMailbox("email")}`,
     payment_waits: `SELECT order_id, since FROM checkout.waits WHERE ${OF_PERSON}`,
     entered_addresses: `SELECT order_id, address FROM checkout.addresses WHERE session_id IS NULL AND ${OF_PERSON}`,
-    parcels: `SELECT order_id, carrier, tracking, shipped_at FROM checkout.parcels WHERE ${OF_PERSON}`,
+    parcels: `SELECT order_id, carrier, tracking FROM checkout.parcels WHERE ${OF_PERSON}`,
     staff_actions: `SELECT done_at, order_id, description FROM checkout.actions WHERE ${inMailbox("staff")} ORDER BY done_at`,
 }
 

@@ -9,18 +9,10 @@ const FRESH_MS = 5000
 
 export class Sales {
     private readonly cache = new Map<string, { sale: Promise<Sale | undefined>, until: number }>()
-    private readonly shop = { brand: {} as Brand, until: 0 }
+    /** For pages and mails without a sale. The service's key can read the shop's branding only as part of a sale's. */
+    shopBrand: Brand = {}
 
     constructor(private readonly holdfast: Holdfast) {}
-
-    /** The branding that all sales share, as last seen. It never waits, because error pages need it while holdfast is down. */
-    shopBrand(): Brand {
-        if (this.shop.until <= Date.now()) {
-            this.shop.until = Date.now() + FRESH_MS
-            this.holdfast.call("getPage", {}).then(brand => this.shop.brand = brand, () => undefined)
-        }
-        return this.shop.brand
-    }
 
     /** `id` can be any text that a visitor has sent. */
     get(id: string): Promise<Sale | undefined> {
@@ -38,6 +30,11 @@ export class Sales {
         const path = { sale: id }
         const [sale, page] = await Promise.all([unlessMissing(this.holdfast.call("getSale", { path })),
             unlessMissing(this.holdfast.call("getSalePage", { path }))])
+        if (page) {
+            const inherited = Object.entries(page).filter(([name]) => !page.own?.includes(name))
+            const overridden = Object.entries(this.shopBrand).filter(([name]) => page.own?.includes(name))
+            this.shopBrand = Object.fromEntries([...inherited, ...overridden])
+        }
         return sale && { ...sale, page: page ?? {} }
     }
 }

@@ -10,6 +10,7 @@ const shop = await Shop.start({
     gatewayConfig: ["picture-hosts = https://halden.example"],
 })
 after(() => shop.stop())
+await shop.admin.call("patchPage", { body: { logo_url: "https://halden.example/shop.png" } })
 const sale = await shop.createSale()
 
 const kindsTo = (email: string) => shop.mail.to(email).map(mail => mail.kind).filter(kind => kind !== "sign-in").sort()
@@ -220,8 +221,8 @@ describe("mails", { concurrency: 4 }, () => {
         }
         assert.ok(markup.includes(`href="${shop.url}/link?token=${tokenIn(mail)}"`), markup)
         assert.ok(mail.text.endsWith("\n\nA&B <i>\nLegal notice: https://halden.example/legal\n"), mail.text)
-        await shop.admin.call("patchPage", { body: { logo_url } })
-        await until("the logo on a page without a sale", async () => (await (await shop.fetch("/none")).text()).includes(logo_url))
+        await shop.signIn(sale)
+        assert.match(await (await shop.fetch("/none")).text(), /halden.example\/shop.png/)
     })
 
     test("an exchange and a hand-over are mailed, and the receipt's link shows the order as it is now", async () => {

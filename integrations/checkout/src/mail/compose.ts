@@ -135,7 +135,7 @@ async function signIn(service: Service, db: Queryable, mail: Of<"sign-in">): Pro
     const words = WORDS[link.language]
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
     return {
-        to: link.email, language: link.language, brand: sale?.page ?? service.sales.shopBrand(),
+        to: link.email, language: link.language, brand: sale?.page ?? service.sales.shopBrand,
         subject: words.mail.signIn.subject(sale ? titleOf(sale) : words.page.staff),
         blocks: [words.mail.signIn.text(LINK_MINUTES), { label: words.page.signIn, url: linkUrl(service, link.id) },
             words.mail.private, words.mail.signIn.notYou],
@@ -143,7 +143,7 @@ async function signIn(service: Service, db: Queryable, mail: Of<"sign-in">): Pro
 }
 
 async function forStaff(service: Service, { advice, payment }: Of<"staff">): Promise<Message> {
-    const envelope = { to: service.config.mail.staff, language: "en", brand: service.sales.shopBrand() } as const
+    const envelope = { to: service.config.mail.staff, language: "en", brand: service.sales.shopBrand } as const
     if (!payment) return { ...envelope, subject: "The checkout service needs your attention", blocks: [advice] }
     const sale = await service.sales.get(payment.sale)
     const amount = sale ? formatMoney("en", payment.amount, sale) : `${payment.amount} minor units`

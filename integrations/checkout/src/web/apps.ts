@@ -48,8 +48,6 @@ export function publicApp(service: Service): Express {
         .use(express.urlencoded({ limit: "32kb", parameterLimit: 16, inflate: false }))
         .get("/order", (request, response) => showOrder(service, request, response))
         .use(signInRoutes(service), payRoutes(service))
-    // Starts to load it, so that the first page has it.
-    service.sales.shopBrand()
     return newApp().set("trust proxy", service.config.trusted_proxies).set("sales", service.sales)
         .use(pathname, routes)
         .use(sendNotFound)

@@ -1,7 +1,7 @@
 /** The service's few pages. They work without scripts, except for a captcha. */
 import { createHash } from "node:crypto"
 import type { Request, Response } from "express"
-import { coloursOf, footerLinks } from "../brand.js"
+import { coloursOf, footerLinks, type Brand } from "../brand.js"
 import { titleOf, type Sale, type Sales } from "../sales.js"
 import { chooseLanguage, WORDS, type Language } from "../words/index.js"
 
@@ -54,6 +54,17 @@ const STYLE = `
     button { font-weight: 600; cursor: pointer; background: var(--accent, CanvasText); color: var(--on-accent, Canvas) }
     [role=alert] { font-weight: 600; border-left: .25rem solid #d33; padding-left: .75rem }`
 
+const styles = new WeakMap<Brand, { style: string, hash: string }>()
+
+function styleOf(brand: Brand): { style: string, hash: string } {
+    if (!styles.has(brand)) {
+        const colours = coloursOf(brand)
+        const style = STYLE + (colours ? `:root { --accent: ${colours.accent}; --on-accent: ${colours.onAccent} }` : "")
+        styles.set(brand, { style, hash: createHash("sha256").update(style).digest("base64") })
+    }
+    return styles.get(brand)!
+}
+
 export interface Page {
     language: Language
     sale?: Sale | undefined
@@ -68,17 +79,15 @@ export interface Page {
 export function sendPage(response: Response, status: number, page: Page): void {
     const { language, sale, heading, body, sources = "", refreshSeconds } = page
     if (refreshSeconds !== undefined) response.set("Refresh", String(Math.ceil(refreshSeconds)))
-    const brand = sale?.page ?? (response.app.get("sales") as Sales | undefined)?.shopBrand() ?? {}
-    const colours = coloursOf(brand)
-    const style = STYLE + (colours ? `:root { --accent: ${colours.accent}; --on-accent: ${colours.onAccent} }` : "")
-    const hash = createHash("sha256").update(style).digest("base64")
+    const brand = sale?.page ?? (response.app.get("sales") as Sales | undefined)?.shopBrand ?? {}
+    const { style, hash } = styleOf(brand)
     const logoOrigin = /^https?:\/\/[\w.:-]+/i.exec(brand.logo_url ?? "")?.[0]
     const logo = logoOrigin && html`<img src="${brand.logo_url}" alt="${brand.shop}">`
-    response.status(status).type("html").set("Content-Security-Policy", [
+    response.status(status).setHeader("Content-Type", "text/html; charset=utf-8").setHeader("Content-Security-Policy", [
         `default-src ${sources || "'none'"}`, "base-uri 'none'", "frame-ancestors 'none'",
         `img-src data: ${logoOrigin ?? ""} ${sources}`,
         `style-src ${sources ? `'unsafe-inline' ${sources}` : `'sha256-${hash}'`}`,
-    ].join("; ")).send(html`<!doctype html>
+    ].join("; ")).end(html`<!doctype html>
 <html lang="${language}">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">

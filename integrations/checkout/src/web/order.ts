@@ -23,7 +23,7 @@ async function describeState(service: Service, order: Order, language: Language)
     if (order.replaced_by) return [html`<p>${words.mail.handedOver.text(name)}</p>`]
     if (order.status !== "paid") return [html`<p>${words.order.ended}</p>`]
     const { rows } = await service.db.query<Parcel>(
-        "SELECT carrier, tracking FROM checkout.parcels WHERE order_id = $1 ORDER BY shipped_at", [order.order_id])
+        "SELECT carrier, tracking FROM checkout.parcels WHERE order_id = $1 ORDER BY tracking", [order.order_id])
     if (rows.length === 0) return [html`<p>${words.mail.receipt.text}</p>`]
     return rows.map(parcel => html`<p>${lines([words.mail.shipped.text(name), ...describeParcel(parcel, language)])}</p>`)
 }
