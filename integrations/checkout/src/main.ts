@@ -39,7 +39,7 @@ async function printWarehouseList(service: Service, id: string): Promise<void> {
     const sale = await service.sales.get(id)
     if (!sale) throw new Error(`There is no sale ${id}. holdfastctl sale list shows all sales.`)
     await migrate(service.db)
-    await print(await warehouseList(service, sale))
+    for (const chunk of await warehouseList(service, sale)) await print(chunk.toString())
 }
 
 function readAddress(text: string): string {

@@ -49,12 +49,12 @@ async function everythingKept(): Promise<string> {
 describe("the warehouse list", { concurrency: true }, () => {
     test("only the listed addresses get in", async () => {
         const sale = await shop.createSale({ title: "<i>Runner</i>" }), buyer = await shop.signIn(sale)
-        assert.equal(await locationOf(signedIn), "/warehouse")
+        assert.equal(await locationOf(signedIn), `${shop.url}/staff`)
         const page = await (await shop.fetch("/warehouse", undefined, { cookie })).text()
-        assert.ok(page.includes(`<a href="/warehouse/${sale}.csv">&#60;i&#62;Runner`), page)
+        assert.ok(page.includes(`<a href="${shop.url}/warehouse/${sale}.csv">&#60;i&#62;Runner`), page)
         for (const other of ["", buyer.cookie, cookie.slice(0, -1)]) {
             const refused = await shop.fetch(`/warehouse/${sale}.csv`, undefined, { cookie: other })
-            assert.equal(await locationOf(refused), "/warehouse")
+            assert.equal(await locationOf(refused), `${shop.url}/warehouse`)
             const form = await (await shop.fetch("/warehouse", undefined, { cookie: other })).text()
             assert.ok(form.includes("name=\"email\"") && !form.includes(".csv"), form)
         }
@@ -72,14 +72,14 @@ describe("the warehouse list", { concurrency: true }, () => {
         await shop.reachCheckout(sale)
         const second = await buy(sale, { 43: 1 }, { city: "Wien", postal_code: "1010", state: "W", country: "AT" })
         await shop.idle()
-        const address = `"Jörg ""JJ"" 李",Heidestraße 17,"Hof, links",01067,Köln,,DE,${first.email},Standard,`
+        const address = `"Jörg ""JJ"" 李",Heidestraße 17,"Hof, links",01067,Köln,,DE,${first.email},Standard,,,,,`
         const expected = [
             "\ufefforder_id,paid_with,replaces,sku,title,quantity,name,line1,line2,postal_code,city,state,country,email,"
-            + "delivery,hold",
+            + "delivery,hold,buyers_at_address,shipped_at,carrier,tracking",
             `${first.order},,,${sale}-42,"Runner, size 42",2,${address}`,
             `${first.order},,,${sale}-43,"Runner, size 43",1,${address}`,
             `${second.order},,,${sale}-43,"Runner, size 43",1,Erika Mustermann,Heidestraße 17,,1010,Wien,W,AT,${second.email},`
-            + "Standard,", "",
+            + "Standard,,,,,", "",
         ].join("\r\n")
         assert.equal((await download(sale)).toString(), expected)
         assert.deepEqual(await shop.service.run("warehouse", sale), { status: 0, stdout: expected, stderr: "" })
@@ -148,9 +148,10 @@ describe("the warehouse list", { concurrency: true }, () => {
         const checkout = await shop.startPayment(buyer)
         checkout.pay({ name: "Zenobia Quillfeather", line1: "Quincestreet 9", city: "Quedlinburg" })
         await shop.idle()
+        await download(sale) // adds the keys for searching
         const traces = async () =>
             [...new Set((await everythingKept()).match(/zenobia|quillfeather|quincestreet|quedlinburg/gi))].sort()
-        assert.deepEqual(await traces(), ["Quedlinburg", "Quillfeather", "Quincestreet", "Zenobia", "zenobia"])
+        assert.deepEqual(await traces(), ["Quedlinburg", "Quillfeather", "Quincestreet", "Zenobia", "quillfeather", "zenobia"])
 
         const erased = await shop.service.run("erase", "Zenobia@Erased.example", "--yes")
         assert.deepEqual([erased.status, erased.stdout], [0, `${buyer.userId}\n`])

@@ -12,6 +12,7 @@ export default `
         ADD place_key text;
     CREATE UNIQUE INDEX ON checkout.addresses (order_id, user_id) WHERE session_id IS NULL;
     CREATE INDEX ON checkout.addresses (place_key);
+    CREATE INDEX IF NOT EXISTS sessions_user_id_idx ON checkout.sessions (user_id);
 
     -- After an exchange, order_id is the order that has the payment.
     CREATE VIEW checkout.deliveries AS

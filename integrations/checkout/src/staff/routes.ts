@@ -1,8 +1,161 @@
-/** The routes of the staff page. */
-import { Router } from "express"
+/** The routes of the staff page. Each passes through `route`, which checks the browser, the role and the form's token. */
+import { promisify } from "node:util"
+import express, { Router, type Request, type RequestHandler, type Response } from "express"
+import { staffAddresses } from "../config.js"
+import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
-import { warehouseRoutes } from "../web/warehouse.js"
+import { warehouseList } from "../warehouse.js"
+import { field, html, languageOf, sendNotFound } from "../web/html.js"
+import { sendForm, signOut } from "../web/sign-in.js"
+import { isFormToken, isNavigation, ROLES, signedInStaff, type Role } from "./access.js"
+import { accountingFile } from "./accounting.js"
+import { ACTIONS } from "./actions.js"
+import { recordAction } from "./history.js"
+import { cleanText, Refusal } from "./input.js"
+import { sendStaffPage, type Visit } from "./layout.js"
+import { sendOrderPage } from "./order-page.js"
+import { detailsOf } from "./orders.js"
+import { sendResults, sendStartPage, sendUploadReport, uploadSection } from "./pages.js"
+import { shipList } from "./shipping.js"
+import { readTrackingList } from "./tracking-list.js"
+
+/** `id` is the parameter of the path. */
+type Handler = (visit: Visit, id: string) => Promise<void> | void
+
+const readBody = promisify(express.raw({ type: () => true, limit: "4mb", inflate: false }))
+
+async function readForm(request: Request, response: Response): Promise<Pick<Visit, "field" | "upload">> {
+    let form: FormData
+    try {
+        await readBody(request, response)
+        const headers = { "Content-Type": request.get("content-type") ?? "" }
+        form = await new globalThis.Response(request.body as Buffer, { headers }).formData()
+    } catch (error) {
+        if ((error as { status?: number }).status === 413) throw new Refusal("The file is larger than 4 MB. Split it.", 413)
+        throw new Refusal("The form could not be read.")
+    }
+    const list = form.get("list")
+    return {
+        field: name => {
+            const value = form.get(name)
+            return typeof value === "string" ? cleanText(value) : ""
+        },
+        upload: list && typeof list !== "string" ? Buffer.from(await list.arrayBuffer()) : undefined,
+    }
+}
+
+function requireRole({ staff }: Visit, roles: readonly Role[]): void {
+    if (!roles.some(role => staff.roles.includes(role))) throw new Refusal(`This needs the role ${roles.join(" or ")}.`, 403)
+}
+
+function route(service: Service, roles: readonly Role[], handle: Handler): RequestHandler<{ id?: string }> {
+    const { config } = service
+    return async (request, response) => {
+        if (staffAddresses(config).length === 0) return sendNotFound(request, response)
+        const staff = await signedInStaff(service, request)
+        if (!staff) {
+            const start = request.path.startsWith("/warehouse") ? "/warehouse" : "/staff"
+            if (request.path !== start) return response.redirect(303, config.url + start)
+            return sendForm(service, request, response, { sale: undefined, language: languageOf(request) })
+        }
+        if (!isNavigation(config, request)) {
+            return void response.status(403).type("text").send("Open this address in a tab of a current browser, over HTTPS.\n")
+        }
+        const visit: Visit = { service, staff, response, field: name => cleanText(field(request, name)) }
+        try {
+            requireRole(visit, roles)
+            if (request.method === "POST") {
+                Object.assign(visit, await readForm(request, response))
+                if (!isFormToken(service, staff, visit.field("token"))) {
+                    throw new Refusal("The form has expired. Go back, reload the page and try again.", 403)
+                }
+            }
+            await handle(visit, request.params.id ?? "")
+        } catch (error) {
+            if (!(error instanceof Refusal)) throw error
+            sendStaffPage(visit, "That did not work", html`<p role="alert">${error.message}</p>`, error.status)
+        }
+    }
+}
+
+async function showOrder(visit: Visit, id: string): Promise<void> {
+    await sendOrderPage(visit, await detailsOf(visit.service, id))
+}
+
+async function changeOrder(visit: Visit, id: string): Promise<void> {
+    const { service, response } = visit
+    const name = visit.field("action")
+    const action = ACTIONS.get(name)
+    if (!action) throw new Refusal("There is no such action.")
+    requireRole(visit, [action.role])
+    const details = await detailsOf(service, id)
+    try {
+        await action.run(visit, details)
+    } catch (error) {
+        if (!(error instanceof Refusal)) throw error
+        return sendOrderPage(visit, await detailsOf(service, id), error)
+    }
+    response.redirect(303, `${service.config.url}/staff/orders/${details.order.order_id}?done=${name}`)
+}
+
+async function uploadTrackingList(visit: Visit): Promise<void> {
+    try {
+        const list = await readTrackingList(visit.upload ?? Buffer.alloc(0))
+        sendUploadReport(visit, await shipList(visit.service, visit.staff, list), list.untracked)
+    } catch (error) {
+        if (!(error instanceof Refusal)) throw error
+        const body = html`<p role="alert">No order was changed. ${error.message}</p>${uploadSection(visit)}`
+        sendStaffPage(visit, "Tracking list", body, error.status)
+    }
+}
+
+async function findSale({ service }: Visit, id: string): Promise<Sale> {
+    const sale = await service.sales.get(id)
+    if (!sale) throw new Refusal("There is no such sale.", 404)
+    return sale
+}
+
+/** A second click ends the first request, and with it the work on its file. */
+async function sendCsv({ service, staff, response }: Visit, name: string, write: (signal: AbortSignal) => Promise<Buffer[]>):
+    Promise<void> {
+    const closed = new AbortController()
+    response.once("close", () => closed.abort())
+    try {
+        const chunks = await write(closed.signal)
+        const file = `${name.replace(/[^\p{L}\p{N}-]/gu, "_")}.csv`
+        await recordAction(service.db, staff, null, `Downloaded ${file}`)
+        response.attachment(file).set("Content-Length", String(chunks.reduce((bytes, chunk) => bytes + chunk.length, 0)))
+        for (const chunk of chunks) response.write(chunk)
+        response.end()
+    } catch (error) {
+        if (!closed.signal.aborted) throw error
+    }
+}
+
+async function downloadWarehouseList(visit: Visit, id: string): Promise<void> {
+    const sale = await findSale(visit, id)
+    await sendCsv(visit, sale.id, signal => warehouseList(visit.service, sale, signal))
+}
+
+async function downloadAccountingFile(visit: Visit): Promise<void> {
+    const id = field(visit.response.req, "sale")
+    const sale = id ? await findSale(visit, id) : undefined
+    await sendCsv(visit, sale ? `accounting-${sale.id}` : "accounting", signal => accountingFile(visit.service, sale, signal))
+}
+
+function leave({ service, response }: Visit): void {
+    signOut(service, response)
+    response.redirect(303, `${service.config.url}/staff`)
+}
 
 export function staffRoutes(service: Service): Router {
-    return Router().use(["/staff", "/warehouse"], warehouseRoutes(service))
+    return Router()
+        .get(["/staff", "/warehouse"], route(service, ROLES, sendStartPage))
+        .post("/staff/sign-out", route(service, ROLES, leave))
+        .get("/staff/orders", route(service, ["support", "warehouse"], sendResults))
+        .get("/staff/orders/:id", route(service, ["support", "warehouse"], showOrder))
+        .post("/staff/orders/:id", route(service, ["support", "warehouse"], changeOrder))
+        .post("/staff/tracking", route(service, ["warehouse"], uploadTrackingList))
+        .get("/warehouse/:id.csv", route(service, ["warehouse"], downloadWarehouseList))
+        .get("/staff/accounting.csv", route(service, ["accounting"], downloadAccountingFile))
 }

@@ -1,0 +1,100 @@
+/**
+ * The accounting file: one row for each payment, without names and addresses. The amounts are holdfast's, so that the
+ * columns taken, returned, to_return and net add up to the four sums of `holdfastctl audit`.
+ */
+import { unlessMissing } from "../errors.js"
+import { isFromTestMode } from "../payments/sessions.js"
+import type { Sale } from "../sales.js"
+import type { Service } from "../service.js"
+import { CsvFile, type Row } from "./csv.js"
+import { decimalOf, isTestPayment, listRecords, type Order, type OrderRecord } from "./orders.js"
+
+const COLUMNS = ["sale_id", "order_id", "payment_id", "created_at", "status", "test", "country", "currency", "goods", "delivery",
+    "discount", "tax", "other", "taken", "returned", "to_return", "net", "hold"] as const
+
+type Column = typeof COLUMNS[number]
+
+function amountCells(amounts: Partial<Record<Column, number>>, decimals: number | undefined): Row<Column> {
+    return Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [name, { decimal: decimalOf(amount, decimals) }]))
+}
+
+function orderRow(record: OrderRecord, decimals: number | undefined): Row<Column> {
+    const { order, labels } = record
+    const extras = { delivery: 0, discount: 0, tax: 0, other: 0 }
+    for (const { label, amount } of order.extras ?? []) {
+        const kind = (["delivery", "tax"] as const).find(name => labels?.[name] === label) ?? "other"
+        extras[amount < 0 ? "discount" : kind] += amount
+    }
+    const returned = order.status === "refunded" ? order.amount : order.refunded_amount
+    const net = order.status === "paid" ? order.amount - returned : 0
+    return {
+        sale_id: order.sale_id, order_id: order.order_id, payment_id: record.payment_intent, created_at: order.created_at,
+        status: order.status, test: order.rehearsal || isTestPayment(record) ? "yes" : null, country: record.address?.country,
+        currency: order.currency, hold: record.hold,
+        ...amountCells({
+            goods: order.goods_amount, ...extras, taken: order.amount, returned, to_return: order.amount - returned - net, net,
+        }, decimals),
+    }
+}
+
+interface Rejected {
+    payment_id: string
+    received_at?: string
+    amount?: number
+    currency?: string
+    currency_decimals?: number
+    refunded_amount?: number
+    returned_at?: string
+}
+
+function rejectedRow(payment: Rejected, order: Partial<Order>, test: boolean): Row<Column> {
+    const taken = payment.amount ?? 0
+    const returned = payment.returned_at ? taken : payment.refunded_amount ?? 0
+    return {
+        sale_id: order.sale_id, order_id: order.order_id, payment_id: payment.payment_id, created_at: payment.received_at,
+        status: "rejected", test: test ? "yes" : null, currency: payment.currency,
+        ...amountCells({ taken, returned, to_return: taken - returned, net: 0 }, payment.currency_decimals),
+    }
+}
+
+/**
+ * The payments that holdfast did not accept. A late one is the amount of its order, but a rejected one needs its own row.
+ * holdfast lists those only until they are refunded, so the others are found through their sessions.
+ */
+async function unacceptedPayments(service: Service, sale: Sale | undefined, signal: AbortSignal) {
+    const rejected = new Map<string, Row<Column>>()
+    const late = new Map<string, Partial<OrderRecord>>()
+    for await (const payment of service.holdfast.list("listPayments", { query: { state: "to_return", limit: 500 }, signal })) {
+        if (payment.reason === "LATE") continue
+        const order = payment.order_id ? await service.order(payment.order_id) : undefined
+        if (!sale || order?.sale_id === sale.id) rejected.set(payment.payment_id, rejectedRow(payment, order ?? {}, false))
+    }
+    const { rows: sessions } = await service.db.query<{ id: string, order_id: string, sale_id: string }>(
+        "SELECT id, order_id, sale_id FROM checkout.sessions WHERE state = 'to_return' AND sale_id = coalesce($1, sale_id)",
+        [sale?.id])
+    for (const { id, ...order } of sessions) {
+        const found = await unlessMissing(service.holdfast.call("getOrderPayments", { path: { order: order.order_id }, signal }))
+        for (const payment of found?.payments ?? []) {
+            if (payment.outcome === "refund_due") late.set(order.order_id, { session_id: id, payment_intent: payment.payment_id })
+            if (payment.outcome !== "rejected" || payment.returned_by === "corrected") continue
+            rejected.set(payment.payment_id, rejectedRow(payment, order, isFromTestMode(id)))
+        }
+    }
+    return { rejected: [...rejected.values()], late }
+}
+
+/** Without a sale, the file covers all sales. */
+export async function accountingFile(service: Service, sale: Sale | undefined, signal: AbortSignal): Promise<Buffer[]> {
+    const decimals = new Map<string, number | undefined>()
+    for await (const { currency, currency_decimals } of service.holdfast.list("listSales", {})) {
+        decimals.set(currency, currency_decimals)
+    }
+    const { rejected, late } = await unacceptedPayments(service, sale, signal)
+    const file = new CsvFile(COLUMNS)
+    file.prepend(rejected)
+    for await (const records of listRecords(service, sale, ["paid", "refunded", "refund_due"], signal)) {
+        file.prepend(records.reverse().filter(({ order }) => order.amount > 0)
+            .map(record => orderRow({ ...record, ...late.get(record.paid_with) }, decimals.get(record.order.currency))))
+    }
+    return file.chunks
+}

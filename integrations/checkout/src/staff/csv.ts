@@ -1,0 +1,28 @@
+/** CSV files that are safe to open in a spreadsheet. */
+import { stringify } from "csv-stringify/sync"
+
+/** A `decimal` is written as it is, because its minus sign begins no formula. */
+export type Row<Column extends string> = Partial<Record<Column, string | number | { decimal: string } | null>>
+
+/**
+ * A spreadsheet runs a cell that starts with one of these signs as a formula, so they get an apostrophe. Where the list
+ * separator is a semicolon, a spreadsheet also starts a cell after each one, even within quotes.
+ */
+export function inert(text: string): string {
+    return text.replace(/[\p{Cc}\u2028\u2029]+/gu, " ").replace(/(^|;)([\s"]*)(?=[=+\-@＝＋－＠])/g, "$1$2'")
+}
+
+/** A file is complete before any of it is delivered, so that an error cannot leave a list that only looks complete. */
+export class CsvFile<Column extends string = string> {
+    readonly chunks: Buffer[]
+
+    constructor(private readonly columns: readonly Column[]) {
+        this.chunks = [Buffer.from(`\ufeff${columns.join(",")}\r\n`)]
+    }
+
+    /** holdfast lists the newest orders first, and the files begin with the oldest. */
+    prepend(rows: Row<Column>[]): void {
+        this.chunks.splice(1, 0, Buffer.from(stringify(rows.map(row => this.columns.map(column => row[column])),
+            { record_delimiter: "windows", cast: { string: inert, object: value => String(value.decimal) } })))
+    }
+}

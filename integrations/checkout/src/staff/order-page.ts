@@ -1,0 +1,151 @@
+/** The page of one order. Support sees its money and its history. The warehouse sees only what it needs for shipping. */
+import { articleName, titleOf } from "../sales.js"
+import { html, type Html } from "../web/html.js"
+import { formatTime } from "../words/index.js"
+import { ACTIONS, addressVersion, hasReceipt, refundVersion } from "./actions.js"
+import { addMissingKeys, ADDRESS_FIELDS, ADDRESS_LABELS, keysOf, REQUIRED_FIELDS, sharedPlaces } from "./addresses.js"
+import { historyOf } from "./history.js"
+import type { Refusal } from "./input.js"
+import { hidden, orderLink, postForm, section, sendStaffPage, type Visit } from "./layout.js"
+import { addressProblem, isTestPayment, moneyOf, statusOf, unitsOf, type OrderDetails } from "./orders.js"
+import { shippingObstacle } from "./shipping.js"
+
+/** The form of an action. After a refusal, it is open and has what was entered. Other roles do not see it. */
+class ActionForm {
+    private readonly refused: boolean
+
+    constructor(private readonly visit: Visit, private readonly details: OrderDetails, private readonly action: string) {
+        // A link must not be able to fill in a form.
+        this.refused = visit.response.req.method === "POST" && visit.field("action") === action
+    }
+
+    input(name: string, label: string | Html, value = "", attributes?: Html): Html {
+        const text = this.refused ? this.visit.field(name) : value
+        return html`<label>${label}<input name="${name}" value="${text}" ${attributes}></label>`
+    }
+
+    checkbox(name: string, label: string): Html {
+        const checked = this.refused && this.visit.field(name) !== ""
+        return html`<label><input type="checkbox" name="${name}" ${checked && html`checked`}>${label}</label>`
+    }
+
+    /** With a `summary`, the form is collapsed. */
+    render(button: string, fields?: Html, summary?: string): Html | undefined {
+        if (!this.visit.staff.roles.includes(ACTIONS.get(this.action)!.role)) return undefined
+        const form = postForm(this.visit, `/staff/orders/${this.details.order.order_id}`,
+            html`${hidden("action", this.action)}${fields}`, button)
+        return summary ? html`<details ${this.refused && html`open`}><summary>${summary}</summary>${form}</details>` : form
+    }
+}
+
+function isCurrent({ order }: OrderDetails): boolean {
+    return order.status === "paid" && !order.replaced_by
+}
+
+function warning(text: string | Html): Html {
+    return html`<p class="warning">${text}</p>`
+}
+
+function holdSection(visit: Visit, details: OrderDetails, hold: string): Html {
+    const form = new ActionForm(visit, details, "release")
+    return section("On hold", html`${warning(`Reason: ${hold}.`)}${form.render("Release the hold", hidden("seen", hold))}`)
+}
+
+async function sharedAddressWarning({ service }: Visit, { address, sale }: OrderDetails): Promise<Html | undefined> {
+    if (!address) return undefined
+    await addMissingKeys(service.db)
+    const place = keysOf(address).place_key
+    const buyers = (await sharedPlaces(service.db, sale.id, place)).get(place)
+    const link = `${service.config.url}/staff/orders?show=shared&place=${place}`
+    return buyers ? warning(html`<a href="${link}">${String(buyers)} buyers in this sale have this address.</a>`) : undefined
+}
+
+async function recipientSection(visit: Visit, details: OrderDetails): Promise<Html> {
+    const { order, address, email, shipped_at } = details
+    const lines = [address?.name, address?.line1, address?.line2, [address?.postal_code, address?.city].join(" ").trim(),
+        address?.state, address?.country]
+    const problem = isCurrent(details) && addressProblem(visit.service, details)
+    const form = new ActionForm(visit, details, "address")
+    const inputs = ADDRESS_FIELDS.map(name =>
+        form.input(name, ADDRESS_LABELS[name], address?.[name] ?? "", REQUIRED_FIELDS.includes(name) ? html`required` : undefined))
+    const editable = isCurrent(details) && email !== null && !shipped_at
+    return section("Recipient", html`
+<p>${lines.flatMap(line => line ? html`<bdi>${line}</bdi><br>` : [])}</p>
+<p>${email ?? "The buyer has never signed in or was erased."}<small>User ID: ${order.user_id}</small></p>
+${problem && warning(`On hold: ${problem}.`)}${await sharedAddressWarning(visit, details)}
+${editable && form.render("Save the address", html`${hidden("seen", addressVersion(address))}${inputs}`,
+        address ? "Correct the address" : "Enter the address")}`)
+}
+
+function shippingSection(visit: Visit, details: OrderDetails): Html {
+    const { order, sale, address, shipped_at, parcels } = details
+    const obstacle = shippingObstacle(visit.service, details)
+    const contents = html`
+${unitsOf(order).map(({ sku, quantity }) => html`<p>${String(quantity)} × ${articleName(sale, sku)}<small>${sku}</small></p>`)}
+${address?.delivery ? html`<p>Delivery: ${address.delivery}</p>` : undefined}${order.note && html`<p>Note: ${order.note}</p>`}`
+    const form = new ActionForm(visit, details, "ship")
+    const fields = html`${form.input("tracking", "Tracking number (optional)")}${form.input("carrier", "Carrier (optional)")}`
+    if (!shipped_at) {
+        return section("Shipping",
+            html`${contents}<p>Not shipped. ${obstacle}</p>${!obstacle && form.render("Mark as shipped", fields)}`)
+    }
+    const undo = new ActionForm(visit, details, "unship")
+    return section("Shipping", html`${contents}<p>Shipped on ${formatTime("en", shipped_at)}</p>
+<ul>${parcels.map(parcel => html`<li>${parcel.carrier} <b>${parcel.tracking || "without a tracking number"}</b></li>`)}</ul>
+${!obstacle && form.render("Add the parcel", fields, "Add a parcel")}
+${undo.render("Mark as not shipped", html`<p>This removes the order's parcels, so that you can enter them again.</p>`,
+        "Correct a mistake")}`)
+}
+
+function refundForms(visit: Visit, details: OrderDetails): Html {
+    const { order, paid, sale, session_id } = details
+    const common = (form: ActionForm) => html`${hidden("seen", refundVersion(details))}
+${form.input("reason", "Reason (optional)")}${form.checkbox("restock", "Put the units back on sale")}
+<p>${session_id ? "The service returns the money through Stripe. Do not refund it there too."
+        : "This service did not take the payment, so you must return any money yourself."}</p>`
+    const all = new ActionForm(visit, details, "refund-all")
+    const part = new ActionForm(visit, details, "refund-part")
+    const units = order.lines.flatMap(({ sku, quantity, refunded }, index) => quantity === refunded ? []
+        : part.input(`units${index}`, `Units of ${articleName(sale, sku)}`, "0",
+            html`type="number" min="0" max="${String(quantity - refunded)}"`))
+    const amount = part.input("amount", html`Amount in ${sale.currency}
+<small>If it is empty, the units' price is refunded, and with the last unit all that remains.</small>`, "", html`inputmode="decimal"`)
+    return html`${part.render("Refund this part", html`${units}${amount}${common(part)}`, "Refund a part")}
+${all.render(`Refund ${moneyOf(paid.amount - paid.refunded_amount, sale)}`, common(all), "Refund everything")}`
+}
+
+function paymentSection(visit: Visit, details: OrderDetails): Html {
+    const { paid, sale, payment_intent } = details
+    const row = (label: string, amount: number) => html`<tr><th scope="row">${label}</th><td>${moneyOf(amount, sale)}</td></tr>`
+    return section("Payment", html`<table>
+${paid.lines.map(line => row(`${line.quantity} × ${articleName(sale, line.sku)}`, line.quantity * line.unit_price))}
+${paid.extras?.map(extra => row(extra.label, extra.amount))}
+<tfoot>${row("Total", paid.amount)}${paid.refunded_amount > 0 && row("Refunds recorded", paid.refunded_amount)}</tfoot></table>
+${payment_intent !== null && html`<small>At Stripe: ${payment_intent}</small>`}
+${hasReceipt(details) && new ActionForm(visit, details, "receipt").render("Resend the receipt")}
+${isCurrent(details) && refundForms(visit, details)}`)
+}
+
+async function historySection({ service }: Visit, { paid_with }: OrderDetails): Promise<Html | false> {
+    const items = (await historyOf(service.db, paid_with)).map(({ description, staff, done_at }) =>
+        html`<li>${description}<small>${staff}, ${formatTime("en", done_at)}</small></li>`)
+    return items.length > 0 && section("History", html`<ul>${items}</ul>`)
+}
+
+export async function sendOrderPage(visit: Visit, details: OrderDetails, refusal?: Refusal): Promise<void> {
+    const { order, sale, hold } = details
+    const done = ACTIONS.get(visit.field("done"))?.done
+    const support = visit.staff.roles.includes("support")
+    sendStaffPage(visit, `Order ${order.order_id}`, html`
+${refusal && html`<p role="alert">${refusal.message}</p>`}${done && html`<p role="status">${done}</p>`}
+<p><mark>${statusOf(details)}</mark> ${titleOf(sale)}, ${formatTime("en", new Date(order.created_at))}</p>
+${order.reference && html`<p>Reference: ${order.reference}</p>`}
+${order.replaces && html`<p>It replaces ${orderLink(visit, order.replaces)}.</p>`}
+${order.replaced_by && warning(html`It was replaced by ${orderLink(visit, order.replaced_by)}.`)}
+${isTestPayment(details) && warning("It was paid in Stripe's test mode. Do not ship real goods.")}
+${hold !== null && holdSection(visit, details, hold)}
+${await recipientSection(visit, details)}
+${shippingSection(visit, details)}
+${support && paymentSection(visit, details)}
+${support && await historySection(visit, details)}`, refusal?.status)
+}

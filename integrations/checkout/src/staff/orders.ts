@@ -1,0 +1,117 @@
+/** An order of holdfast together with what this service knows about it: the payment, the recipient and the parcels. */
+import type { Schemas } from "@holdfast/client"
+import type { Queryable } from "../database.js"
+import { isFromTestMode, type Address, type Terms } from "../payments/sessions.js"
+import type { Sale } from "../sales.js"
+import type { Service } from "../service.js"
+import { parseOrderId, Refusal } from "./input.js"
+import type { Parcel } from "./parcels.js"
+
+export type Order = Schemas["Order"]
+
+export interface OrderRecord {
+    order: Order
+    /** The order that has the payment. Unless there was an exchange, that is the order itself. */
+    paid_with: string
+    session_id: string | null
+    payment_intent: string | null
+    payer_id: string | null
+    labels: Terms["labels"] | null
+    hold: string | null
+    /** Null if the order's user has never signed in, or was erased. */
+    email: string | null
+    address_id: string | null
+    address: Address | null
+    place_key: string | null
+    shipped_at: Date | null
+    parcels: Parcel[]
+}
+
+export interface OrderDetails extends OrderRecord {
+    sale: Sale
+    /** The order that `paid_with` names. */
+    paid: Order
+}
+
+export async function recordsOf(db: Queryable, orders: Order[]): Promise<OrderRecord[]> {
+    // Subqueries keep the plan to index lookups, also while the statistics are still those from before the sale.
+    const { rows } = await db.query<Omit<OrderRecord, "order">>(`
+        SELECT paid_with, payment.*, delivery.*,
+               (SELECT email FROM checkout.buyers WHERE user_id = o.user_id),
+               (SELECT shipped_at FROM checkout.shipments WHERE order_id = o.id),
+               (SELECT coalesce(json_agg(json_build_object('tracking', tracking, 'carrier', carrier) ORDER BY tracking), '[]')
+                FROM checkout.parcels WHERE order_id = o.id) AS parcels
+        FROM unnest($1::text[], $2::text[], $3::text[]) WITH ORDINALITY AS o (id, paid_with, user_id, position)
+        LEFT JOIN LATERAL (
+            SELECT id AS session_id, payment_intent, user_id AS payer_id, terms->'labels' AS labels, hold
+            FROM checkout.sessions WHERE order_id = paid_with AND state = 'paid' LIMIT 1) AS payment ON true
+        LEFT JOIN LATERAL (
+            SELECT id AS address_id, address, place_key FROM checkout.deliveries
+            WHERE order_id = paid_with AND (user_id = o.user_id OR paid_with = o.id AND user_id = payer_id)
+            ORDER BY address_id DESC LIMIT 1) AS delivery ON true
+        ORDER BY position`,
+    [orders.map(order => order.order_id), orders.map(order => order.paid_with ?? order.order_id),
+        orders.map(order => order.user_id)])
+    return rows.map((row, index) => ({ ...row, order: orders[index]! }))
+}
+
+/** Newest first, and a page at a time, so that memory does not grow with the sale. */
+export async function* listRecords(service: Service, sale: Sale | undefined, status: Order["status"][], signal?: AbortSignal):
+    AsyncGenerator<OrderRecord[]> {
+    let cursor: string | undefined
+    do {
+        const page = await service.holdfast.call("listOrders",
+            { query: { sale_id: sale?.id, status, consistency: "strong", limit: 500, cursor }, signal })
+        yield await recordsOf(service.db, page.items)
+        cursor = page.next_cursor
+    } while (cursor !== undefined)
+}
+
+export async function detailsOf(service: Service, text: string): Promise<OrderDetails> {
+    const id = parseOrderId(text)
+    const order = id === undefined ? undefined : await service.order(id)
+    const sale = order && await service.sales.get(order.sale_id)
+    const paid = order?.paid_with ? await service.order(order.paid_with) : order
+    if (!order || !sale || !paid) throw new Refusal("There is no such order.", 404)
+    const [record] = await recordsOf(service.db, [order])
+    return { ...record!, sale, paid }
+}
+
+/** The units that have been neither refunded nor exchanged. */
+export function unitsOf(order: Order): { sku: string, quantity: number }[] {
+    return order.lines.map(({ sku, quantity, refunded = 0 }) => ({ sku, quantity: quantity - refunded }))
+        .filter(line => line.quantity > 0)
+}
+
+export function isTestPayment({ session_id }: Pick<OrderRecord, "session_id">): boolean {
+    return session_id !== null && isFromTestMode(session_id)
+}
+
+export function addressProblem(service: Service, { order, payer_id, address }: OrderRecord): string | undefined {
+    if (address) return undefined
+    if (payer_id && order.paid_with && payer_id !== order.user_id) return "handed over to another person: ask for the address"
+    return service.config.stripe.countries.length > 0 ? "no address" : undefined
+}
+
+/** Why the warehouse must not ship a paid order. */
+export function holdOf(service: Service, record: OrderRecord): string | undefined {
+    if (record.shipped_at) return "already shipped"
+    if (isTestPayment(record)) return "paid in Stripe's test mode"
+    return record.hold ?? addressProblem(service, record)
+}
+
+export function statusOf({ order, shipped_at, hold }: OrderRecord): string {
+    if (order.replaced_by) return "replaced"
+    if (order.status === "refunded") return "refund recorded"
+    if (order.status !== "paid") return order.status.replace("_", " ")
+    if (shipped_at) return "shipped"
+    return hold ? "on hold" : "paid"
+}
+
+export function decimalOf(amount: number, decimals = 2): string {
+    return (amount / 10 ** decimals).toFixed(decimals)
+}
+
+export function moneyOf(amount: number, sale: Sale): string {
+    return `${decimalOf(amount, sale.currency_decimals)} ${sale.currency}`
+}

@@ -1,0 +1,155 @@
+/**
+ * Marking orders as shipped. holdfast first closes the order to its buyer's exchanges, which decides a race with one. Then
+ * one transaction stores the parcels, their mails and the history. Both steps can be repeated.
+ */
+import { HoldfastError } from "@holdfast/client"
+import { serialized } from "../database.js"
+import { withoutAddresses } from "../errors.js"
+import { queueMail } from "../mail/queue.js"
+import type { Service } from "../service.js"
+import type { Staff } from "./access.js"
+import { recordAction } from "./history.js"
+import { Refusal } from "./input.js"
+import { addressProblem, isTestPayment, recordsOf, statusOf, unitsOf, type Order, type OrderRecord } from "./orders.js"
+import { trackingKey, type Parcel } from "./parcels.js"
+import type { Entry, Problem, TrackingList } from "./tracking-list.js"
+
+/** The gateway waits 20 s for a response, so an upload stops earlier. Uploading the file again continues it. */
+const UPLOAD_MS = 12_000
+const ORDERS_PER_BATCH = 100
+/** Fewer than the connections to PostgreSQL, so that buyers do not wait for an upload. */
+const ORDERS_AT_ONCE = 4
+
+/** Why the order cannot be marked as shipped. */
+export function shippingObstacle(service: Service, record: OrderRecord): string | undefined {
+    const { order } = record
+    if (order.replaced_by) return `The order was replaced by ${order.replaced_by}, which may have other articles.`
+    if (order.status !== "paid") return `The order has the status "${statusOf(record)}".`
+    if (unitsOf(order).length === 0) return "All units of the order were refunded."
+    if (order.rehearsal || service.live && isTestPayment(record)) return "The order is only a test."
+    // Support cannot enter the address of a user who has never signed in, so that hold would never end.
+    const hold = record.hold ?? (record.email && addressProblem(service, record))
+    return hold ? `The order is on hold: ${hold}.` : undefined
+}
+
+/** Returns the order as it is once its buyer can no longer exchange it. */
+async function closeExchanges(service: Service, order: Order): Promise<Order> {
+    try {
+        await service.holdfast.call("patchOrder", { path: { order: order.order_id }, body: { exchanges_closed: true } })
+    } catch (error) {
+        if (!(error instanceof HoldfastError)) throw error
+        if (error.code === "UNSUPPORTED" || error.code === "FORBIDDEN") {
+            const { buyer_exchange_until: until } = await service.holdfast.call("getSale", { path: { sale: order.sale_id } })
+            if (until && Date.parse(until) > Date.now()) {
+                throw new Refusal(`The buyer can exchange this order until ${until}, and holdfast cannot close it earlier. `
+                    + `Ship it after that time, or show this to your administrator: ${error.message}`, 409)
+            }
+        } else if (error.code !== "ORDER_NOT_EXCHANGEABLE") {
+            throw error
+        }
+    }
+    return await service.order(order.order_id) ?? order
+}
+
+function assertShippable(service: Service, record: OrderRecord): void {
+    const obstacle = shippingObstacle(service, record)
+    if (obstacle) throw new Refusal(obstacle, 409)
+}
+
+function newParcels(known: Parcel[], parcels: Parcel[]): Parcel[] {
+    const unique = new Map(parcels.map(parcel => [trackingKey(parcel), parcel]))
+    for (const parcel of known) unique.delete(trackingKey(parcel))
+    if (known.length > 0) unique.delete("")
+    return [...unique.values()]
+}
+
+/** Returns false if the order has these parcels already. */
+export async function ship(service: Service, staff: Staff, record: OrderRecord, parcels: Parcel[]): Promise<boolean> {
+    assertShippable(service, record)
+    const order = await closeExchanges(service, record.order)
+    const { order_id, sale_id, user_id } = order
+    const changed = await serialized(service.db, `staff ${record.paid_with}`, async db => {
+        const current = (await recordsOf(db, [order]))[0]!
+        assertShippable(service, current)
+        const added = newParcels(current.parcels, parcels)
+        if (added.length === 0) return false
+        for (const { tracking, carrier } of added) {
+            const { rows } = await db.query<{ id: string }>(`
+                WITH shipment AS (INSERT INTO checkout.shipments (order_id) VALUES ($1) ON CONFLICT DO NOTHING)
+                INSERT INTO checkout.parcels (order_id, user_id, tracking, carrier) VALUES ($1, $2, $3, $4) RETURNING id`,
+            [order_id, current.email && user_id, tracking, carrier])
+            await queueMail(service, db, { kind: "shipped", order: order_id, sale: sale_id, user: user_id, parcel: rows[0]!.id })
+        }
+        return recordAction(db, staff, record.paid_with,
+            current.shipped_at ? `Added a parcel to ${order_id}` : `Marked ${order_id} as shipped`)
+    })
+    service.jobs.wake("mail")
+    return changed
+}
+
+/** The order stays closed to exchanges, because only the tracking number may have been wrong. */
+export async function unship(service: Service, staff: Staff, { order, paid_with }: OrderRecord, formId: string): Promise<void> {
+    await serialized(service.db, `staff ${paid_with}`, async db => {
+        if (!await recordAction(db, staff, paid_with, `Marked ${order.order_id} as not shipped`, formId)) return
+        await db.query(`WITH parcels AS (DELETE FROM checkout.parcels WHERE order_id = $1)
+                        DELETE FROM checkout.shipments WHERE order_id = $1`, [order.order_id])
+    })
+}
+
+/** The figures count orders. */
+export interface UploadReport {
+    shipped: number
+    unchanged: number
+    remaining: number
+    problems: Problem[]
+}
+
+async function shippedParcels(service: Service, entries: Entry[]): Promise<Map<string, Parcel[]>> {
+    const { rows } = await service.db.query<{ order_id: string, parcels: Parcel[] }>(`
+        SELECT order_id, (SELECT coalesce(json_agg(parcels), '[]') FROM checkout.parcels WHERE order_id = s.order_id) AS parcels
+        FROM checkout.shipments s WHERE order_id = ANY ($1)`, [entries.map(entry => entry.order)])
+    return new Map(rows.map(row => [row.order_id, row.parcels]))
+}
+
+async function shipEntry(service: Service, staff: Staff, entry: Entry, known: Parcel[] | undefined): Promise<boolean> {
+    if (known) {
+        if (known.length === 0 || newParcels(known, entry.parcels).length === 0) return false
+        throw new Refusal("The order was already shipped with a different number. Add or correct parcels on its page.")
+    }
+    if (entry.sharesNumberWith) {
+        throw new Refusal(`Row ${entry.sharesNumberWith} has the same tracking number. If the orders share a parcel, mark them `
+            + "on their pages.")
+    }
+    const order = await service.order(entry.order)
+    if (!order) throw new Refusal("There is no such order.")
+    return ship(service, staff, (await recordsOf(service.db, [order]))[0]!, entry.parcels)
+}
+
+/** A refused order does not keep the others from being shipped. A failure of holdfast ends the upload with its report. */
+export async function shipList(service: Service, staff: Staff, { entries, problems }: TrackingList): Promise<UploadReport> {
+    const report = { shipped: 0, unchanged: 0, remaining: entries.length, problems: [...problems] }
+    let deadline = Date.now() + UPLOAD_MS
+    const work = async (batch: Entry[], known: Map<string, Parcel[]>) => {
+        while (batch.length > 0 && Date.now() < deadline) {
+            const entry = batch.shift()!
+            try {
+                const shipped = await shipEntry(service, staff, entry, known.get(entry.order))
+                report[shipped ? "shipped" : "unchanged"]++
+            } catch (error) {
+                if (!(error instanceof Refusal)) throw error
+                report.problems.push({ row: entry.row, order: entry.order, message: error.message })
+            }
+            report.remaining--
+        }
+    }
+    for (let start = 0; start < entries.length && Date.now() < deadline; start += ORDERS_PER_BATCH) {
+        const batch = entries.slice(start, start + ORDERS_PER_BATCH)
+        const known = await shippedParcels(service, batch)
+        await Promise.all(Array.from({ length: ORDERS_AT_ONCE }, () => work(batch, known).catch((error: unknown) => {
+            service.log.error(`A tracking list was interrupted: ${withoutAddresses(error)}`)
+            deadline = 0
+        })))
+    }
+    report.problems.sort((a, b) => a.row - b.row)
+    return report
+}

@@ -1,0 +1,111 @@
+/** Finds the orders and their parcels in an uploaded table: the filled-in warehouse list, or the export of a carrier. */
+import { fold, parseOrderId, Refusal } from "./input.js"
+import { parseParcels, trackingKey, type Parcel } from "./parcels.js"
+import { cellText, readTable } from "./spreadsheet.js"
+
+/** One order, which can have several rows. */
+export interface Entry {
+    row: number
+    order: string
+    parcels: Parcel[]
+    /** The row of another order with the same tracking number, as when a cell was copied down by mistake. */
+    sharesNumberWith?: number
+}
+
+export interface Problem {
+    row: number
+    order?: string | undefined
+    message: string
+}
+
+export interface TrackingList {
+    entries: Entry[]
+    problems: Problem[]
+    /** The number of orders that are listed without a tracking number. */
+    untracked: number
+}
+
+/** Folded and without spaces. Of several columns, the one that matches the earliest pattern is used. */
+const HEADINGS = {
+    order: [/^orderid$/, /^(order|bestell|bestellung|auftrags?)(number|no|nummer|nr)?$|^(numerode|n|no)?(commande|pedido)$|^订单号$/,
+        /^(order|customer|shipment|sendungs|kunden)?(ref|reference|referenz|referencia)$/],
+    tracking: [/^tracking(numbers?|no|nummer|nr|code|id)?$|^(numerode|n|no)?(suivi|seguimiento)$|^(运单号|快递单号)$/,
+        /^(parcel|consignment|sendungs|paket)(number|no|nummer|nr)$/, /^tracking(url|link)$/],
+    carrier: [/^(shipping)?(carrier|courier)(name)?$|^(trackingcompany|versanddienstleister|transporteur|transportista|快递公司)$/],
+}
+
+type Column = keyof typeof HEADINGS
+
+function positionsOf(row: string[], column: Column): number[] {
+    const names = row.map(cell => fold(cell).replaceAll(" ", ""))
+    return HEADINGS[column].map(pattern => names.flatMap((name, position) => pattern.test(name) ? [position] : []))
+        .find(positions => positions.length > 0) ?? []
+}
+
+function isHeading(row: string[]): boolean {
+    return positionsOf(row, "order").length > 0 && positionsOf(row, "tracking").length > 0
+}
+
+/** Returns the function that reads the column from a row. */
+function columnReader(heading: string[], column: Column): (row: string[]) => string {
+    const positions = positionsOf(heading, column)
+    return row => {
+        const [text = "", other] = new Set(positions.map(position => cellText(row[position])).filter(cell => cell))
+        if (other) throw new Refusal(`Two ${column} columns have different values. Remove one of the columns.`)
+        return text
+    }
+}
+
+function markSharedNumbers(entries: Entry[]): void {
+    const owners = new Map<string, Entry>()
+    for (const entry of entries) {
+        for (const key of entry.parcels.map(trackingKey)) {
+            const owner = owners.get(key) ?? entry
+            owners.set(key, owner)
+            if (owner === entry) continue
+            entry.sharesNumberWith = owner.row
+            owner.sharesNumberWith ??= entry.row
+        }
+    }
+}
+
+/** An order with a bad row is left out altogether, so that the corrected file can ship it with all of its parcels. */
+export async function readTrackingList(file: Buffer): Promise<TrackingList> {
+    const table = await readTable(file, isHeading)
+    if (!table) throw new Refusal("The file needs a row with the headings order_id and tracking. The column carrier is optional.")
+    const start = table.findIndex(isHeading)
+    const heading = table[start]!
+    const orderOf = columnReader(heading, "order")
+    const trackingOf = columnReader(heading, "tracking")
+    const carrierOf = columnReader(heading, "carrier")
+    const orders = new Map<string, Entry>()
+    const problems: Problem[] = []
+    for (const [index, cells] of table.entries()) {
+        if (index <= start) continue
+        const row = index + 1
+        let order: string | undefined
+        try {
+            const id = orderOf(cells)
+            order = parseOrderId(id)
+            const tracking = trackingOf(cells)
+            if (!order && (!id && !tracking || isHeading(cells))) continue
+            if (!order) throw new Refusal(id ? `"${id.slice(0, 70)}" is not an order ID.` : "The order ID is missing.")
+            if (cells.slice(heading.length).some(cell => cellText(cell))) {
+                throw new Refusal("The row has more cells than there are headings.")
+            }
+            if (/^[1-9]\d{14}0{3,}$/.test(tracking)) {
+                throw new Refusal(`${tracking} looks rounded by a spreadsheet. If it is right, enter it on the order's page.`)
+            }
+            const entry = orders.get(order) ?? { row, order, parcels: [] }
+            if (tracking) entry.parcels.push(...parseParcels(tracking, carrierOf(cells)))
+            orders.set(order, entry)
+        } catch (error) {
+            if (!(error instanceof Refusal)) throw error
+            problems.push({ row, order, message: error.message })
+        }
+    }
+    for (const { order } of problems) if (order) orders.delete(order)
+    const entries = [...orders.values()].filter(entry => entry.parcels.length > 0)
+    markSharedNumbers(entries)
+    return { entries, problems, untracked: orders.size - entries.length }
+}
