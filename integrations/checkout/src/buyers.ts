@@ -1,7 +1,8 @@
 /** Buyers, and the mailed links with which they sign in. holdfast knows a buyer only by a random ID. */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto"
+import { setImmediate } from "node:timers/promises"
 import { prepared, type Queryable } from "./database.js"
-import { queueMail } from "./mail/queue.js"
+import { PRIORITIES } from "./mail/queue.js"
 import type { Service } from "./service.js"
 import type { Language } from "./words/index.js"
 
@@ -78,8 +79,11 @@ const REQUEST_LINK = `
              checkout.count_links(counted, $5)),
     link AS (
         INSERT INTO checkout.links (email, sale_id, language, mailbox, client, expires_at, used)
-        SELECT $1, $2, $3, counted, $5, now() + $6 * interval '1 second', $7 FROM request WHERE reached IS NULL RETURNING id)
-    SELECT reached, (SELECT id FROM link) FROM request`
+        SELECT $1, $2, $3, counted, $5, now() + $6 * interval '1 second', $7 FROM request WHERE reached IS NULL RETURNING id),
+    mail AS (
+        INSERT INTO checkout.jobs (queue, key, data, priority)
+        SELECT 'mail', 'sign-in ' || id, jsonb_build_object('kind', 'sign-in', 'link', id), $10 FROM link WHERE NOT $7)
+    SELECT reached FROM request`
 
 /** Queues a sign-in mail, or returns which limit per hour has been reached. */
 export async function requestLink(service: Service, request: LinkRequest): Promise<"address" | "client" | undefined> {
@@ -87,18 +91,33 @@ export async function requestLink(service: Service, request: LinkRequest): Promi
     // Requests that send no mail must not use up the limit of an address that would get one.
     let countedAs = service.members.required ? email : null
     if (sale_id === null) countedAs = `staff ${email}`
-    const { rows } = await service.db.query<{ reached: "address" | "client" | null, id: string }>(prepared(REQUEST_LINK,
+    const { rows } = await service.db.query<{ reached: "address" | "client" | null }>(prepared(REQUEST_LINK,
         [email, sale_id, language, countedAs, client, LINK_MINUTES * 60 + waitSeconds, !admitted, MAILS_PER_ADDRESS,
-            service.config.sign_in.mails_per_client]))
-    const { reached, id } = rows[0]!
-    if (reached) return reached
-    if (admitted) await queueMail(service, service.db, { kind: "sign-in", link: id })
+            service.config.sign_in.mails_per_client, PRIORITIES["sign-in"]]))
+    service.jobs.wake("mail")
+    return rows[0]?.reached ?? undefined
 }
 
-export async function findLink(db: Queryable, id: string): Promise<Link & { usable: boolean } | undefined> {
-    return (await db.query<Link & { usable: boolean }>(prepared(
-        "SELECT id, email, sale_id, language, NOT used AND expires_at > now() AS usable FROM checkout.links WHERE id = $1",
-        [id]))).rows[0]
+type FoundLink = Link & { usable: boolean }
+
+const FIND_LINKS = `
+    SELECT id, email, sale_id, language, NOT used AND expires_at > now() AS usable FROM checkout.links WHERE id = ANY($1)`
+const nextLookups = new WeakMap<Queryable, { ids: string[], result: Promise<{ rows: FoundLink[] }> }>()
+
+/** Each sign-in looks its link up three times, so all lookups in one turn of the event loop share a query. */
+export async function findLink(db: Queryable, id: string): Promise<FoundLink | undefined> {
+    let lookup = nextLookups.get(db)
+    if (!lookup) {
+        const ids: string[] = []
+        const result = setImmediate().then(() => {
+            nextLookups.delete(db)
+            return db.query<FoundLink>(FIND_LINKS, [ids])
+        })
+        lookup = { ids, result }
+        nextLookups.set(db, lookup)
+    }
+    lookup.ids.push(id)
+    return (await lookup.result).rows.find(link => link.id === id)
 }
 
 /** Without the lock, two first sign-ins could conflict on `email`, which ON CONFLICT does not cover. */

@@ -129,8 +129,8 @@ class BuyerMail {
     }
 }
 
-async function signIn(service: Service, db: Queryable, mail: Of<"sign-in">): Promise<Message | undefined> {
-    const link = await findLink(db, mail.link)
+async function signIn(service: Service, mail: Of<"sign-in">): Promise<Message | undefined> {
+    const link = await findLink(service.db, mail.link)
     if (!link?.usable) return undefined
     const words = WORDS[link.language]
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
@@ -154,7 +154,7 @@ async function forStaff(service: Service, { advice, payment }: Of<"staff">): Pro
 }
 
 export async function compose(service: Service, db: Queryable, mail: Mail): Promise<Message | undefined> {
-    if (mail.kind === "sign-in") return signIn(service, db, mail)
+    if (mail.kind === "sign-in") return signIn(service, mail)
     if (mail.kind === "staff") return forStaff(service, mail)
     const sale = await service.sales.get(mail.sale)
     const buyer = await findBuyer(db, mail.user)

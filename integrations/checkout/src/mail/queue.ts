@@ -24,9 +24,11 @@ export const PRIORITIES: Record<Mail["kind"], number> = {
     "shipped": 3, "not-drawn": 3,
 }
 
-function occasionOf(mail: Mail): string {
+/** `requestLink` queues a sign-in mail in the statement that creates its link. */
+type Notice = Exclude<Mail, { kind: "sign-in" }>
+
+function occasionOf(mail: Notice): string {
     switch (mail.kind) {
-    case "sign-in": return mail.link
     case "receipt": return [mail.order, mail.user, mail.again].filter(part => part).join(" ")
     case "shipped": return `${mail.order} ${mail.parcel}`
     case "refunded": return mail.refund
@@ -42,6 +44,6 @@ export function warnStaff(service: Service, trouble: string, advice: string): Pr
         { kind: "staff", occasion: `${trouble} ${new Date().toISOString().slice(0, 10)}`, advice })
 }
 
-export function queueMail(service: Service, db: Queryable, mail: Mail): Promise<void> {
+export function queueMail(service: Service, db: Queryable, mail: Notice): Promise<void> {
     return service.jobs.addOnce(db, "mail", `${mail.kind} ${occasionOf(mail)}`, mail, PRIORITIES[mail.kind])
 }

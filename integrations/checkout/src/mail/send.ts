@@ -6,13 +6,12 @@
  */
 import { createHash } from "node:crypto"
 import { createTransport } from "nodemailer"
-import { encodeWord } from "nodemailer/lib/mime-funcs"
 import { ConfigError, type Config } from "../config.js"
 import { withoutAddresses } from "../errors.js"
 import type { Job } from "../jobs.js"
 import { PLACES, type Service } from "../service.js"
 import { compose } from "./compose.js"
-import { htmlPart, textPart } from "./layout.js"
+import { parseSender, sourceOf } from "./mime.js"
 import type { Mail } from "./queue.js"
 import { classifyRefusal } from "./refusals.js"
 
@@ -50,17 +49,13 @@ function isHopeless(mail: Mail, error: unknown, failingSince: Date | null): bool
     }
 }
 
-/** The library passes on text that looks like an encoded word, which the reader's program would then decode. */
-function asHeader(text: string): string {
-    const line = text.replace(/\p{Cc}+/gu, " ")
-    return line.includes("=?") ? encodeWord(line, "B", 52) : line
-}
-
 export class Mailer {
     private readonly transport: ReturnType<typeof connect>
+    private readonly sender: ReturnType<typeof parseSender>
 
     constructor(private readonly service: Service) {
         this.transport = connect(service.config.mail)
+        this.sender = parseSender(service.config.mail.from)
     }
 
     async verify(): Promise<void> {
@@ -82,9 +77,8 @@ export class Mailer {
         const hash = createHash("sha256").update(`${installation} ${key}`).digest("hex").slice(0, 32)
         const messageId = `<${hash}@${new URL(config.url).hostname}>`
         const options = {
-            from: config.mail.from, to: { name: "", address: message.to }, messageId, subject: asHeader(message.subject),
-            text: textPart(message), html: htmlPart(message),
-            headers: { "X-Holdfast-Mail": mail.kind, "Auto-Submitted": "auto-generated", "Content-Language": message.language },
+            messageId, envelope: { from: this.sender.address, to: message.to },
+            raw: sourceOf(message, { from: this.sender.header, messageId, kind: mail.kind }),
         }
         try {
             await mailPace.send(() => this.transport.sendMail(options), failingSince ? 0 : THROTTLED_RETRIES,

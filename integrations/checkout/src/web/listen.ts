@@ -4,6 +4,7 @@ import { readFileSync, watchFile } from "node:fs"
 import http from "node:http"
 import https from "node:https"
 import { createSecureContext } from "node:tls"
+import type { Express } from "express"
 import type { Logger } from "pino"
 import { ConfigError } from "../config.js"
 import { messageOf } from "../errors.js"
@@ -22,8 +23,18 @@ export function readCertificate(file: string): { key: Buffer, cert: Buffer } {
     }
 }
 
-function httpsServer(app: http.RequestListener, file: string, log: Logger): https.Server {
-    const server = https.createServer({ ...TIMEOUTS, ...readCertificate(file), handshakeTimeout: TIMEOUTS.headersTimeout }, app)
+/** Express replaces the prototype of each request and response, which is slow in V8. These classes have it from the start. */
+function optionsFor(app: Express): http.ServerOptions {
+    class IncomingMessage extends http.IncomingMessage {}
+    class ServerResponse<Request extends http.IncomingMessage> extends http.ServerResponse<Request> {}
+    app.request = Object.setPrototypeOf(IncomingMessage.prototype, app.request) as Express["request"]
+    app.response = Object.setPrototypeOf(ServerResponse.prototype, app.response) as Express["response"]
+    return { ...TIMEOUTS, IncomingMessage, ServerResponse: ServerResponse as typeof http.ServerResponse }
+}
+
+function httpsServer(app: Express, file: string, log: Logger): https.Server {
+    const server = https.createServer(
+        { ...optionsFor(app), ...readCertificate(file), handshakeTimeout: TIMEOUTS.headersTimeout }, app)
     watchFile(file, { persistent: false, interval: CERTIFICATE_POLL_MS }, () => {
         try {
             server.setSecureContext(readCertificate(file))
@@ -35,9 +46,9 @@ function httpsServer(app: http.RequestListener, file: string, log: Logger): http
     return server
 }
 
-export async function listen(app: http.RequestListener, address: { host: string, port: number }, log: Logger, tlsFile?: string):
+export async function listen(app: Express, address: { host: string, port: number }, log: Logger, tlsFile?: string):
     Promise<http.Server> {
-    const server = tlsFile ? httpsServer(app, tlsFile, log) : http.createServer(TIMEOUTS, app)
+    const server = tlsFile ? httpsServer(app, tlsFile, log) : http.createServer(optionsFor(app), app)
     await once(server.listen({ ...address, backlog: BACKLOG }), "listening")
     return server
 }

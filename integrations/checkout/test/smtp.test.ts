@@ -1,10 +1,26 @@
-// How refusals of mail servers are read, and the pace against a server that throttles.
+// The source of a mail, the meaning of refusals, and the pace against a server that throttles.
 import assert from "node:assert/strict"
 import { describe, test } from "node:test"
+import { simpleParser } from "mailparser"
 import { createTransport } from "nodemailer"
+import { parseSender, sourceOf } from "../src/mail/mime.js"
 import { MailPace } from "../src/mail/pace.js"
 import { classifyRefusal, type Refusal } from "../src/mail/refusals.js"
 import { MailServer, type Throttle } from "./support/mail.js"
+
+test("the sender, the subject and both parts survive their encoding", async () => {
+    for (const name of ["Halden", "Müller & Söhne", "Halden, \"the\" shop", "商店".repeat(30)]) {
+        const { header, address } = parseSender(`${JSON.stringify(name)} <Shop@müller.example>`)
+        assert.equal(address, "Shop@xn--mller-kva.example")
+        const text = `${name}\n.\n--holdfast-part\n<b>${"x".repeat(2000)}`
+        const source = sourceOf({ to: "ada@mail.example", language: "en", brand: {}, subject: name, blocks: [text] },
+            { from: header, messageId: "<1@shop.example>", kind: "staff" })
+        assert.match(source, /^([ -~]{0,78}\r\n)+$/)
+        const mail = await simpleParser(source)
+        assert.deepEqual([mail.from?.value[0]?.name, mail.subject, mail.text], [name, name, `${text}\n`])
+        assert.match(mail.html || "", /part<br>&#60;b&#62;x{2000}<\/p>/)
+    }
+})
 
 const REPLIES_TO_RCPT: Record<Refusal, string[]> = {
     "unknown recipient": ["550 No such user", "550-5.1.1 Check the address\n550 5.1.1 and try again", "550 Unrouteable address",
