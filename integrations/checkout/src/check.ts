@@ -2,10 +2,12 @@
 import { randomUUID } from "node:crypto"
 import { HoldfastError, signUserToken } from "@holdfast/client"
 import Stripe from "stripe"
+import { warningsAboutSales } from "./check-sales.js"
 import { ConfigError } from "./config.js"
 import { isRefusedByPostgres } from "./database.js"
 import { messageOf, unlessMissing } from "./errors.js"
 import type { Mailer } from "./mail/send.js"
+import { tryPermissions, trySessions } from "./payments/trial.js"
 import type { Service } from "./service.js"
 import { readCertificate } from "./web/listen.js"
 
@@ -18,6 +20,12 @@ export interface Finding {
 
 /** The setting works, but probably not as intended. */
 class Warning extends Error {}
+
+/** The options behind the parameters of a Checkout Session. */
+const STRIPE_OPTIONS: Record<string, string> = {
+    shipping_address_collection: "stripe.countries", shipping_options: "stripe.delivery", automatic_tax: "stripe.tax",
+    success_url: "url",
+}
 
 function isRefusal(error: unknown): boolean {
     return error instanceof ConfigError || error instanceof HoldfastError && [401, 403].includes(error.status)
@@ -40,9 +48,19 @@ async function checkUserSecret(service: Service): Promise<void> {
     await unlessMissing(service.holdfastAs(token).call("getOrderRequest", { path: { key: "check" } }))
 }
 
-async function checkStripe({ stripe, live }: Service): Promise<string> {
-    await stripe.checkout.sessions.list({ limit: 1 })
-    return live ? "live mode" : "test mode: payments are not real"
+async function checkStripe(service: Service, quick: boolean): Promise<string> {
+    if (quick) {
+        await service.stripe.checkout.sessions.list({ limit: 1 })
+    } else {
+        await tryPermissions(service)
+        await trySessions(service)
+    }
+    return service.live ? "live mode" : "test mode: payments are not real"
+}
+
+async function checkSales(service: Service): Promise<void> {
+    const warnings = await warningsAboutSales(service).catch((error: unknown) => [`Not checked: ${messageOf(error)}`])
+    if (warnings.length > 0) throw new Warning(warnings.join(" "))
 }
 
 /** A free order that is paid at once never reaches Stripe, which adds the delivery. */
@@ -58,7 +76,8 @@ async function checkFreeOffers({ holdfast, config }: Service): Promise<void> {
         + "Run holdfastctl sale put SALE --free-orders-wait, which needs data format 6.")
 }
 
-export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
+/** A quick check creates nothing at Stripe, and accepts a key that can take payments but lacks another permission. */
+export function check(service: Service, mailer: Mailer, { quick = false } = {}): Promise<Finding>[] {
     const { config, holdfast, db, members } = service
     const { tls_file } = config
     const checks: Record<string, (() => unknown) | undefined> = {
@@ -69,10 +88,11 @@ export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
         // holdfast verifies the signature, and then ignores an event of this type.
         "holdfast.payment_secret_file": () =>
             holdfast.reportPayment({ type: "check" }, config.holdfast.payment_secret_file.newest),
-        "stripe.key_file": () => checkStripe(service),
+        "stripe.key_file": () => checkStripe(service, quick),
         "stripe.delivery": config.stripe.delivery.length > 0 ? () => checkFreeOffers(service) : undefined,
         "mail.smtp_url": () => mailer.verify(),
         "sign_in.members_file": members.required ? async () => `${await members.load()} members` : undefined,
+        "sales": () => checkSales(service),
     }
     return Object.entries(checks).filter(([, run]) => run).map(async ([option, run]): Promise<Finding> => {
         try {
@@ -80,6 +100,10 @@ export function check(service: Service, mailer: Mailer): Promise<Finding>[] {
             return { option, result: "ok", detail: typeof detail === "string" ? detail : "" }
         } catch (error) {
             if (error instanceof Warning) return { option, result: "warning", detail: error.message }
+            if (error instanceof Stripe.errors.StripeInvalidRequestError && !quick) {
+                const cause = STRIPE_OPTIONS[error.param?.split("[")[0] ?? ""] ?? "stripe"
+                return { option: cause, result: "wrong", detail: `Stripe refuses a Checkout Session: ${error.message}` }
+            }
             const detail = messageOf(error).replace(/^Peer authentication.*/, "$&. Run the command as that user, with runuser.")
             return { option, result: isRefusal(error) ? "wrong" : "unavailable", detail }
         }

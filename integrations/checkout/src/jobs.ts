@@ -1,5 +1,5 @@
 /**
- * The work that must survive a crash: one row in checkout.jobs for each payment, mail and draw.
+ * The work that must survive a crash: one row in checkout.jobs for each job, such as a payment or a mail.
  *
  * A job can run any number of times, so its handler must look at the present state instead of at what caused the job.
  * While it runs, the instance holds an advisory lock for it. Jobs start by priority, and then oldest first.
@@ -10,7 +10,7 @@ import { prepared, type Queryable } from "./database.js"
 import { messageOf } from "./errors.js"
 import type { LockHolder, Locks } from "./locks.js"
 
-export type QueueName = "payment" | "mail" | "draw"
+export type QueueName = "session" | "deadline" | "payment" | "mail" | "draw"
 
 export interface Job {
     key: string
@@ -19,7 +19,6 @@ export interface Job {
     failingSince: Date | null
     /** Since when the job has been waiting to run. */
     dueAt: Date
-    priority: number
     /** It rejects queries once the job's lock is lost. */
     db: Queryable
 }
@@ -30,7 +29,6 @@ interface Row {
     held: boolean
     data: unknown
     due_at: Date
-    priority: number
     requests: number
     failures: number
     failing_since: Date | null
@@ -61,7 +59,7 @@ const lockOf = (key: string) => `hashtextextended('checkout job ' || $1 || ' ' |
 /** FOR UPDATE yields the newest version of a row, and skips one whose FINISH has freed the lock but not yet committed. */
 const CLAIM = `
     WITH due AS MATERIALIZED (
-        SELECT key, data, due_at, priority, requests, failures, failing_since FROM checkout.jobs
+        SELECT key, data, due_at, requests, failures, failing_since FROM checkout.jobs
         WHERE queue = $1 AND due_at <= now() AND key <> ALL($2) ORDER BY priority, due_at LIMIT $3 FOR UPDATE SKIP LOCKED)
     SELECT *, pg_try_advisory_lock(${lockOf("key")}) AS held FROM due`
 /** A request that came during the run may concern something that the handler had already read. */
@@ -136,11 +134,11 @@ class Worker {
 
     /** Returns whether the job is due again. */
     private async run(holder: LockHolder, row: Row): Promise<boolean> {
-        const { key, data, priority } = row
+        const { key, data } = row
         let next: Date | undefined
         let failure: string | undefined
         try {
-            next = await this.handler({ key, data, priority, dueAt: row.due_at, failingSince: row.failing_since, db: holder.db })
+            next = await this.handler({ key, data, dueAt: row.due_at, failingSince: row.failing_since, db: holder.db })
         } catch (error) {
             if (error instanceof PutBack) {
                 this.pauseFor(error.pauseMs)
@@ -187,13 +185,16 @@ export class Jobs {
         await Promise.all([...this.workers.values()].map(worker => worker.stop()))
     }
 
-    /** Makes the job run now, and once more if it is running. */
-    async request(db: Queryable, queue: QueueName, key: string): Promise<void> {
-        await db.query(`
-            INSERT INTO checkout.jobs AS job (queue, key) VALUES ($1, $2)
-            ON CONFLICT (queue, key) DO UPDATE SET due_at = least(job.due_at, now()), requests = job.requests + 1`,
-        [queue, key])
-        this.wake(queue)
+    /** Makes the job run, now or no later than `at`, and once more if it is running. Lower priorities run first. */
+    async request(db: Queryable, queue: QueueName, key: string, { at, priority = 0 }: { at?: Date, priority?: number } = {}):
+        Promise<void> {
+        const delayMs = at ? Math.max(at.getTime() - Date.now(), 0) : 0
+        await db.query(prepared(`
+            INSERT INTO checkout.jobs AS job (queue, key, due_at, priority)
+            VALUES ($1, $2, now() + $3 * interval '1 millisecond', $4) ON CONFLICT (queue, key) DO UPDATE
+            SET due_at = least(job.due_at, excluded.due_at), priority = excluded.priority, requests = job.requests + 1`,
+        [queue, key, delayMs, priority]))
+        if (delayMs === 0) this.wake(queue)
     }
 
     /** Adds a job unless one with this key has ever been added. Lower priorities run first. */

@@ -9,6 +9,8 @@ import { messageOf } from "./errors.js"
 import { notifyNotDrawn } from "./mail/draw.js"
 import { warnStaff } from "./mail/queue.js"
 import { Mailer } from "./mail/send.js"
+import { guardDeadline } from "./payments/deadline.js"
+import { openSession } from "./payments/open.js"
 import { reconcile } from "./payments/reconcile.js"
 import { PLACES, type Service } from "./service.js"
 import { privateApp, publicApp } from "./web/apps.js"
@@ -24,7 +26,7 @@ const LOG_LEVELS = { ok: "info", warning: "warn", unavailable: "warn", wrong: "e
 /** Throws if a setting is wrong. `refusal` fails if that turns out only after the start has stopped waiting. */
 async function checkAtStart(service: Service, mailer: Mailer): Promise<{ refusal: Promise<never> }> {
     await service.members.load()
-    const checks = check(service, mailer).map(async finding => {
+    const checks = check(service, mailer, { quick: true }).map(async finding => {
         const { option, result, detail } = await finding
         if (detail) service.log[LOG_LEVELS[result]](`${option}: ${detail}`)
         if (result === "wrong") throw new ConfigError(`Correct the option ${option}: ${detail}`)
@@ -59,6 +61,8 @@ export async function serve(service: Service): Promise<void> {
     const servers = [await listen(publicApp(service), config.listen, log, config.tls_file),
         await listen(privateApp(service), config.listen_private, log)]
     await jobs.retryNow()
+    jobs.work("deadline", PLACES.deadline, job => guardDeadline(service, job))
+    jobs.work("session", PLACES.session, job => openSession(service, job))
     jobs.work("payment", PLACES.payment, job => reconcile(service, job))
     jobs.work("mail", PLACES.mail, job => mailer.send(job))
     jobs.work("draw", PLACES.draw, job => notifyNotDrawn(service, job))

@@ -176,13 +176,13 @@ function jobFails({ checkout }: Purchase): Promise<boolean> {
         shop.service.log.some(line => line.includes(checkout.id) && line.includes("retry_at")))
 }
 
-test("while Stripe is away, buyers get an error, and payments and refunds wait", async () => {
+test("while Stripe is away, buyers, payments and refunds wait", async () => {
     const [paying, refunded, buyer] = await Promise.all([shop.reachCheckout(sale), shop.buy(sale), shop.signIn(sale)])
     const order = await shop.order(buyer), restore = shop.stripe.hook({ before: () => "disconnect" })
     pay(paying)
     await recordRefund(shop, refunded.order)
     const [response] = await Promise.all([shop.fetch(await shop.payLink(buyer)), jobFails(paying), jobFails(refunded)])
-    assert.ok(response.status >= 500)
+    assert.equal(response.status, 202)
     assert.equal((await shop.getOrder(paying.order)).status, "pending_payment")
     restore()
     const checkout = await shop.startPayment(buyer)

@@ -292,8 +292,7 @@ describe("payments", { concurrency: true }, () => {
         })
 
         test("that are lost are made up for at the deadline, and the payment was on time", async () => {
-            const purchase = await nearDeadline(shop, { late_payment: "refund" }, ({ email }) => until("the first look", () =>
-                shop.stripe.requests.some(request => request.email === email && request.operation === "sessions.retrieve")))
+            const purchase = await nearDeadline(shop, { late_payment: "refund" }, () => shop.idle())
             webhooks.drop(({ email }) => email === purchase.email)
             purchase.checkout.pay()
             await shop.mail.waitFor(purchase.email, "receipt")

@@ -106,7 +106,7 @@ describe("operation", { concurrency: 4 }, () => {
 
     test("check passes with the right settings, and tells unavailable from wrong", async () => {
         const right = await check({})
-        assert.deepEqual([right.status, right.stdout.match(/^ok /gm)?.length], [0, 6])
+        assert.deepEqual([right.status, right.stdout.match(/^ok /gm)?.length], [0, 7])
         const away = `127.0.0.1:${await reservePort()}`
         const unavailable = await check({
             postgres_url: `postgresql://${away}/checkout`, stripe: { api_url: `http://${away}` },

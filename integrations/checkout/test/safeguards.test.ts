@@ -6,7 +6,7 @@ import { seal } from "../src/buyers.js"
 import { readConfig } from "../src/config.js"
 import { PLACES } from "../src/service.js"
 import { locationOf, type Purchase, Shop, STAFF, until } from "./support/index.js"
-import { alertsOf, assertOutcome, cancel, holdOf, recordRefund } from "./support/purchases.js"
+import { afterWaiting, alertsOf, assertOutcome, cancel, holdOf, recordRefund } from "./support/purchases.js"
 
 const WORKER = "warehouse@shop.example"
 const HOUR_MS = 3600_000
@@ -123,7 +123,7 @@ describe("safeguards", () => {
     test("the staff hear of a sale in which nobody can pay", async () => {
         const cheap = await shop.createSale({ prices: { 42: 1 } }), buyer = await shop.signIn(cheap)
         await shop.order(buyer)
-        assert.equal((await shop.fetch(await shop.payLink(buyer))).status, 503)
+        assert.equal((await afterWaiting(shop, await shop.payLink(buyer))).status, 503)
         await until("the mail", () => shop.mail.to(STAFF).some(mail => mail.text.includes(`not pay in the sale ${cheap}`)))
     })
 

@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url"
 import { createTransport } from "nodemailer"
 import Stripe from "stripe"
 import { MailServer, reservePort, StripeStandIn, until } from "./support/index.js"
+import { Account, LIMITS } from "./support/stripe/account.js"
 
 const standIn = await StripeStandIn.start(), mail = await MailServer.start()
 after(() => {
@@ -36,13 +37,40 @@ test("a wrong key and invalid parameters are refused", async () => {
     const cases: [Stripe.Checkout.SessionCreateParams, string][] = [
         [{ submit_type: "pay" }, "submit_type"], [{ locale: "xx" }, "locale"],
         [{ expires_at: now + 29 * 60 }, "expires_at"], [{ expires_at: now + 25 * 3600 }, "expires_at"],
-        [{ metadata: { long: "x".repeat(501) } }, "metadata[long]"], [{ automatic_tax: { enabled: true } }, "line_items"],
+        [{ metadata: { long: "x".repeat(501) } }, "metadata[long]"],
+        [{ automatic_tax: { enabled: true }, managed_payments: { enabled: false } }, "line_items"],
+        [{ shipping_address_collection: { allowed_countries: ["DE"] } }, "shipping_address_collection"],
+        [{ shipping_address_collection: { allowed_countries: ["EU"] } }, "shipping_address_collection[allowed_countries][0]"],
         [{ line_items: [item("eur", 49)] }, "line_items"], [{ line_items: [item("isk", 19_950)] }, "line_items"],
         [{ line_items: [item("eur", 100), item("usd", 100)] }, "line_items"],
     ]
     for (const [changes, param] of cases) {
         await assert.rejects(stripe.checkout.sessions.create({ ...SESSION, ...changes }), { statusCode: 400, param })
     }
+})
+
+test("an endpoint and the account each have a rate limit", t => {
+    let now = 0
+    t.mock.method(performance, "now", () => now)
+    const account = Object.assign(new Account(), { limits: LIMITS.live })
+    for (const path of ["/v1/refunds", "/v1/disputes", "/v1/checkout/sessions", "/v1/checkout/sessions/cs_N"]) {
+        for (let i = 0; i < 25; i++) account.admit("GET", path.replace("N", String(i)))
+        assert.throws(() => account.admit("GET", path), { status: 429 })
+    }
+    now = 999
+    assert.throws(() => account.admit("POST", "/v1/refunds"), { status: 429 })
+    now = 1000
+    account.admit("POST", "/v1/refunds")
+})
+
+test("a restricted key has only its permissions, also for expanded objects", async t => {
+    const payment_intent = await paid(), id = [...standIn.sessions.all.keys()].at(-1) ?? ""
+    standIn.account.permissions = { checkout_session: "write", charge: "read" }
+    t.after(() => standIn.account.permissions = undefined)
+    await stripe.checkout.sessions.retrieve(id)
+    await stripe.refunds.list({ payment_intent })
+    await assert.rejects(stripe.refunds.create({ payment_intent }), Stripe.errors.StripePermissionError)
+    await assert.rejects(stripe.checkout.sessions.retrieve(id, { expand: ["payment_intent"] }), /rak_payment_intent_read/)
 })
 
 test("the payment page completes a session, which then cannot expire, and is expanded only on request", async () => {

@@ -10,10 +10,10 @@ import type { Queryable } from "../database.js"
 import { NotYet, type Job } from "../jobs.js"
 import type { Service } from "../service.js"
 import { fromStripe } from "./currency.js"
-import { expireSession, isPayable } from "./open.js"
+import { expireSession, nextLookAt } from "./open.js"
 import { Refunds } from "./refunds.js"
 import {
-    findSessions, hasTermsOf, isLeftFromTestMode, storeAddress, updateSession, type Extra, type SessionRow,
+    findSessions, isLeftFromTestMode, isUnread, storeAddress, updateSession, type Extra, type SessionRow,
 } from "./sessions.js"
 
 type Session = Stripe.Checkout.Session
@@ -22,16 +22,14 @@ const EXTRAS_MAX = 8
 /** In case an event is lost, a payment is read again whenever its age has doubled, for as long as disputes are usual. */
 const RECHECK_FIRST_MS = 3600_000
 const RECHECK_AGE_MAX_MS = 180 * 24 * 3600_000
-/** In case Stripe's event is lost and the buyer does not return, an open session is read once before its deadline. */
-const BEFORE_DEADLINE_MS = 30_000
 
 function expanded<T extends object>(field: string | T | null | undefined): T | undefined {
     if (typeof field === "string") throw new Error(`Stripe did not expand ${field}.`)
     return field ?? undefined
 }
 
-function fetchSession(service: Service, id: string): Promise<Session> {
-    return service.stripe.checkout.sessions.retrieve(id,
+export function fetchSession(stripe: Stripe, id: string): Promise<Session> {
+    return stripe.checkout.sessions.retrieve(id,
         { expand: ["payment_intent.latest_charge.refunds", "shipping_cost.shipping_rate"] })
 }
 
@@ -52,14 +50,6 @@ function extrasOf(row: SessionRow, session: Session, currency: string): Extra[] 
             label: group.map(extra => extra.label).join(", "), amount: group.reduce((sum, extra) => sum + extra.amount, 0),
         }))
     return [...merged, ...added]
-}
-
-/** Returns when to look at the session again, or nothing if it must end now. */
-async function nextLookAt(service: Service, row: SessionRow, session: Session): Promise<Date | undefined> {
-    const order = await service.order(row.order_id)
-    if (!order || !isPayable(order) || !hasTermsOf(row, order)) return undefined
-    const deadline = Math.min(Date.parse(order.pay_by ?? ""), session.expires_at * 1000)
-    return [deadline - BEFORE_DEADLINE_MS, deadline].filter(time => time > Date.now()).map(time => new Date(time))[0]
 }
 
 function recheckAt(row: SessionRow): Date | undefined {
@@ -126,12 +116,13 @@ function report(service: Service, row: SessionRow, event: Schemas["PaymentEvent"
 export async function reconcile(service: Service, { key, db }: Job): Promise<Date | undefined> {
     const [row] = await findSessions(db, "id", key)
     if (!row || row.state === "ended" || isLeftFromTestMode(service, key)) return
-    let session = await fetchSession(service, key)
+    let session = await fetchSession(isUnread(row) ? service.urgentStripe : service.stripe, key)
     if (session.status === "open") {
+        if (row.announced) await updateSession(db, row, { announced: null })
         const next = await nextLookAt(service, row, session)
         if (next) return next
         session = await expireSession(service.stripe, key)
-        if (session.status === "complete") session = await fetchSession(service, key)
+        if (session.status === "complete") session = await fetchSession(service.urgentStripe, key)
     }
     if (session.status === "expired") return void await updateSession(db, row, { state: "ended" })
 

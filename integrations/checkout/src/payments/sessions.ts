@@ -39,6 +39,10 @@ export interface SessionRow {
     terms: Terms
     /** A session is ended if it expired or its payment failed. to_return is money that holdfast did not accept. */
     state: "open" | "pending" | "ended" | "paid" | "to_return"
+    /** Of the payment page. The sessions of earlier releases lack it. */
+    url: string | null
+    /** What Stripe has announced. It keeps the order from expiring, but only a read of the session pays the order. */
+    announced: "submitted" | "paid" | null
     payment_intent: string | null
     /** The refunds that the shop has paid without Stripe. It is a bigint. */
     manual_refunds: string
@@ -50,6 +54,13 @@ export interface SessionRow {
 }
 
 export type NewSession = Pick<SessionRow, "id" | "order_id" | "sale_id" | "user_id" | "terms">
+
+const URGENT = -1
+
+/** Whether Stripe has announced a payment that the payment job has not read yet. */
+export function isUnread({ state, announced }: SessionRow): boolean {
+    return state === "open" && announced !== null || state === "pending" && announced === "paid"
+}
 
 /** Whether holdfast would still accept what the session charges. */
 export function hasTermsOf({ terms }: SessionRow, order: Schemas["Order"]): boolean {
@@ -84,9 +95,9 @@ export function isLeftFromTestMode(service: Service, id: string): boolean {
     return service.live && isFromTestMode(id)
 }
 
-export async function insertSession(db: Queryable, row: NewSession): Promise<void> {
-    await db.query(`INSERT INTO checkout.sessions (id, order_id, sale_id, user_id, terms) VALUES ($1, $2, $3, $4, $5)
-                    ON CONFLICT DO NOTHING`, [row.id, row.order_id, row.sale_id, row.user_id, row.terms])
+export async function insertSession(db: Queryable, row: NewSession, url: string | null = null): Promise<void> {
+    await db.query(`INSERT INTO checkout.sessions (id, order_id, sale_id, user_id, terms, url) VALUES ($1, $2, $3, $4, $5, $6)
+                    ON CONFLICT DO NOTHING`, [row.id, row.order_id, row.sale_id, row.user_id, row.terms, url])
 }
 
 export async function findSessions(db: Queryable, column: "id" | "order_id" | "payment_intent", value: string):
@@ -102,11 +113,25 @@ export async function updateSession(db: Queryable, row: SessionRow, changes: Par
     await db.query(`UPDATE checkout.sessions SET ${assignments.join(", ")} WHERE id = $1`, [row.id, ...Object.values(changes)])
 }
 
+export async function requestPaymentJob({ db, jobs }: Service, row: SessionRow): Promise<void> {
+    if (isUnread(row)) await jobs.request(db, "deadline", row.order_id)
+    if (row.state !== "ended") await jobs.request(db, "payment", row.id, { priority: isUnread(row) ? URGENT : 0 })
+}
+
+/** Runs the payment job of a session that has changed at Stripe. */
+export async function sessionChanged(service: Service, session: Partial<Stripe.Checkout.Session> & { id: string }): Promise<void> {
+    if (session.status === "complete") {
+        await service.db.query("UPDATE checkout.sessions SET announced = $2 WHERE id = $1 AND announced IS DISTINCT FROM 'paid'",
+            [session.id, session.payment_status === "paid" ? "paid" : "submitted"])
+    }
+    await reconcileSoon(service, "id", session.id)
+}
+
 /** Runs the payment jobs of the sessions that match, and returns those sessions. */
 export async function reconcileSoon(service: Service, column: "id" | "order_id" | "payment_intent", value: string):
     Promise<SessionRow[]> {
     const rows = await findSessions(service.db, column, value)
-    for (const row of rows) if (row.state !== "ended") await service.jobs.request(service.db, "payment", row.id)
+    for (const row of rows) await requestPaymentJob(service, row)
     return rows
 }
 

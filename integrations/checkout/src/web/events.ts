@@ -3,39 +3,74 @@ import { verifyWebhook, type HoldfastEvent } from "@holdfast/client"
 import type { Request, Response } from "express"
 import type Stripe from "stripe"
 import { queueMail, warnStaff } from "../mail/queue.js"
-import { adoptSession, findSessions, reconcileSoon } from "../payments/sessions.js"
+import { nextLookAt } from "../payments/open.js"
+import { adoptSession, findSessions, reconcileSoon, requestPaymentJob, sessionChanged } from "../payments/sessions.js"
 import type { Service } from "../service.js"
+
+/** It names its object, but has neither the metadata of a session nor the payment of a refund. */
+interface ThinEvent {
+    object: "v2.core.event"
+    type: string
+    related_object?: { id: string } | null
+}
+
+const THIN_ADVICE = "A Stripe endpoint sends thin events, but the service needs the payload style \"Snapshot\". Delete that "
+    + "endpoint, and make sure that stripe.webhook_secret_file has the secret of one with snapshot events."
+const SIGNATURE_ADVICE = "An event about a payment had no valid signature. If Stripe's dashboard shows failed deliveries, "
+    + "correct stripe.webhook_secret_file and restart the service. Until then, payments and refunds are recorded with a delay."
 
 function bodyOf(request: Request): Buffer {
     return Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0)
 }
 
-function verifyStripeEvent(service: Service, request: Request): Stripe.Event | undefined {
+function verifyStripeEvent(service: Service, request: Request): Stripe.Event | ThinEvent | undefined {
+    const { signature, DEFAULT_TOLERANCE } = service.stripe.webhooks
+    const body = bodyOf(request).toString()
     for (const secret of service.config.stripe.webhook_secret_file.all) {
         try {
-            return service.stripe.webhooks.constructEvent(bodyOf(request), request.get("stripe-signature") ?? "", secret)
+            if (signature?.verifyHeader(body, request.get("stripe-signature") ?? "", secret, DEFAULT_TOLERANCE)) {
+                return JSON.parse(body) as Stripe.Event | ThinEvent
+            }
         } catch {
             // The next secret may match.
         }
     }
 }
 
-/** It reads only IDs and metadata, so the API version of the endpoint does not matter. */
+async function reportBadSignature(service: Service, body: string): Promise<void> {
+    service.log.warn("An event has no valid signature from Stripe. If Stripe sent it, check stripe.webhook_secret_file.")
+    // Only Stripe and the session's buyer know its ID, so a scanner cannot cause these mails.
+    const id = /\bcs_\w+/.exec(body)?.[0]
+    if (!id || (await findSessions(service.db, "id", id)).length === 0) return
+    if (body.includes('"v2.core.event"')) await warnStaff(service, "thin events", THIN_ADVICE)
+    else await warnStaff(service, "signature", SIGNATURE_ADVICE)
+}
+
+/** Payments are recorded even so. Refunds and disputes are found only by the payment job's rechecks. */
+async function receiveThinEvent(service: Service, { type, related_object }: ThinEvent): Promise<void> {
+    service.log.warn(THIN_ADVICE)
+    await warnStaff(service, "thin events", THIN_ADVICE)
+    const status = type === "v1.checkout.session.completed" ? "complete" : null
+    if (related_object) await sessionChanged(service, { id: related_object.id, status })
+}
+
+/** It reads only IDs, statuses and metadata, so the API version of the endpoint does not matter. */
 export async function receiveStripeEvent(service: Service, request: Request, response: Response): Promise<void> {
     const event = verifyStripeEvent(service, request)
     if (!event) {
-        service.log.warn("An event has no valid signature from Stripe. If Stripe sent it, check stripe.webhook_secret_file.")
-        // Only Stripe and the session's buyer know its ID, so a scanner cannot cause this mail.
-        const id = /\bcs_\w+/.exec(bodyOf(request).toString())?.[0]
-        if (id && (await findSessions(service.db, "id", id)).length > 0) await warnStaff(service, "signature",
-            "An event about a payment had no valid signature. If Stripe's dashboard shows failed deliveries, correct "
-            + "stripe.webhook_secret_file and restart the service. Until then, payments and refunds are recorded with a delay.")
+        await reportBadSignature(service, bodyOf(request).toString())
         return void response.status(400).type("text").send("The signature is not valid.\n")
+    }
+    if (event.object === "v2.core.event") {
+        // A ping exists only as a thin event, so it does not show the endpoint's style.
+        if (event.type === "v2.core.event_destination.ping") return void response.sendStatus(204)
+        await receiveThinEvent(service, event)
+        return void response.status(400).type("text").send(`${THIN_ADVICE}\n`)
     }
     const object = event.data.object as Partial<Stripe.Checkout.Session>
     if (object.object === "checkout.session" && object.id) {
         await adoptSession(service, object.id, object.metadata ?? null)
-        await reconcileSoon(service, "id", object.id)
+        await sessionChanged(service, { ...object, id: object.id })
     } else if (typeof object.payment_intent === "string") {
         await reconcileSoon(service, "payment_intent", object.payment_intent)
     }
@@ -49,13 +84,22 @@ const MAILS = new Map<string, "receipt" | "expired" | "exchanged" | "handed-over
     ["order.exchanged", "handed-over"],
 ])
 
+/** Each payment job costs a request to Stripe, so none runs for the events that the service itself causes in every purchase. */
+async function orderChanged(service: Service, type: HoldfastEvent["type"], order: string): Promise<void> {
+    for (const row of await findSessions(service.db, "order_id", order)) {
+        if (row.state === "paid" && (type === "order.updated" || type === "order.paid")) continue
+        if (row.state === "open" && type === "order.updated" && await nextLookAt(service, row)) continue
+        await requestPaymentJob(service, row)
+    }
+}
+
 async function handle(service: Service, event: HoldfastEvent): Promise<void> {
     if (event.type === "sale.changed") {
         if ("drawn" in event.fields) await service.jobs.request(service.db, "draw", event.sale)
         return
     }
     if (!("user" in event && "order" in event && event.order)) return
-    if (event.type !== "order.placed") await reconcileSoon(service, "order_id", event.order)
+    if (event.type !== "order.placed") await orderChanged(service, event.type, event.order)
     const kind = event.type === "order.placed" && event.from_line ? "turn" : MAILS.get(event.type)
     if (kind) await queueMail(service, service.db, { kind, order: event.order, sale: event.sale, user: event.user })
 }

@@ -74,7 +74,7 @@ export async function untilLate(shop: Shop, order: string, payBy: number): Promi
 }
 
 /**
- * A buyer at the payment page of a new sale, with about two seconds left to pay. `prepare` has run before the deadline too.
+ * A buyer at the payment page of a new sale, with a few seconds left to pay. `prepare` has run before the deadline too.
  * If the machine is too slow for that, another buyer gets twice the time.
  */
 export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepare?: (purchase: Purchase) => Promise<unknown>):
@@ -83,15 +83,26 @@ export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepar
         const buyer = await shop.signIn(await shop.createSale({ ...options, payment_timeout_ms }))
         await shop.idle() // lets the rush of concurrent tests pass
         const order = await shop.order(buyer), { created_at } = await shop.getOrder(order)
-        const payBy = Date.parse(created_at) + payment_timeout_ms
+        let payBy = Date.parse(created_at) + payment_timeout_ms
         try {
-            const purchase = { buyer, email: buyer.email, order, checkout: await shop.startPayment(buyer), payBy }
+            const checkout = await shop.startPayment(buyer)
+            payBy = Date.parse((await shop.getOrder(order)).pay_by ?? "") || payBy // the service has extended it
+            const purchase = { buyer, email: buyer.email, order, checkout, payBy }
             await prepare?.(purchase)
             if (Date.now() < payBy - 100) return purchase
         } catch (error) {
             if (Date.now() < payBy - 1000) throw error // the order token ends at a whole second
         }
     }
+}
+
+/** Follows a link to /pay, and reloads the waiting page until another response comes. */
+export function afterWaiting(shop: Shop, link: string): Promise<Response> {
+    return until("the end of the waiting page", async () => {
+        const response = await shop.fetch(link)
+        if (response.status !== 202) return response
+        await response.text()
+    })
 }
 
 /** The buyer follows Stripe's redirect after paying. Returns where the service sends them. */

@@ -1,5 +1,6 @@
 // Runs the Stripe stand-in and an SMTP server that prints its mails, to try the service without a Stripe account.
 import { MailServer } from "./mail.js"
+import { LIMITS } from "./stripe/account.js"
 import { StripeStandIn } from "./stripe/stand-in.js"
 
 const DEBIT_MS = 30_000
@@ -20,6 +21,7 @@ const [stripe, mail] = await Promise.all([
     console.error(String(error))
     process.exit(1)
 })
+stripe.account.limits = LIMITS.sandbox
 stripe.webhooks.url = `${serviceUrl.replace(/\/$/, "")}/events/stripe`
 mail.onMail = ({ to, subject, text }) => console.log(`\nTo: ${to.join(", ")}\nSubject: ${subject}\n\n${text}`)
 

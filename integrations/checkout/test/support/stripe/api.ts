@@ -1,5 +1,6 @@
 // The routes of Stripe's API that the stand-in has, with `expand` and the pages of lists.
 import type Stripe from "stripe"
+import type { Account } from "./account.js"
 import { ApiError } from "./errors.js"
 import * as schemas from "./parameters.js"
 import type { Payment, Payments } from "./payments.js"
@@ -7,7 +8,7 @@ import type { Checkout, Sessions } from "./sessions.js"
 
 export type Operation =
     `sessions.${"create" | "retrieve" | "expire" | "list"}` | `refunds.${"create" | "list"}` | "disputes.list"
-    | "intents.update"
+    | "intents.update" | "rates.list"
 
 /** A request whose parameters are valid, and that has not been executed yet. */
 export interface Call {
@@ -29,12 +30,14 @@ function page<T extends { id: string }>(url: string, oldestFirst: T[], given: sc
     return { object: "list", url, data: all.slice(start, start + limit), has_more: all.length > start + limit }
 }
 
-function expander(paths: string[] = []): (checkout: Checkout) => Stripe.Checkout.Session {
+function expander(account: Account, paths: string[] = []): (checkout: Checkout) => Stripe.Checkout.Session {
     const wrong = paths.find(path => !EXPANDABLE.includes(path))
     if (wrong !== undefined) throw new ApiError(400, `This property cannot be expanded (${wrong}).`)
     const wanted = (path: string) => paths.some(given => `${given}.`.startsWith(`${path}.`))
     const intentOf = ({ intent, charge, refunds }: Payment): Stripe.PaymentIntent => {
+        account.require("payment_intent", "read")
         if (!charge || !wanted("payment_intent.latest_charge")) return intent
+        account.require("charge", "read")
         if (!wanted("payment_intent.latest_charge.refunds")) return { ...intent, latest_charge: charge }
         return { ...intent, latest_charge: { ...charge, refunds: page(`/v1/charges/${charge.id}/refunds`, refunds) } }
     }
@@ -42,6 +45,7 @@ function expander(paths: string[] = []): (checkout: Checkout) => Stripe.Checkout
         const shown = { ...session }, cost = session.shipping_cost
         if (payment && wanted("payment_intent")) shown.payment_intent = intentOf(payment)
         if (cost && wanted("shipping_cost.shipping_rate")) {
+            account.require("shipping_rate", "read")
             shown.shipping_cost = { ...cost, shipping_rate: rates.find(({ id }) => id === cost.shipping_rate) ?? null }
         }
         return shown
@@ -49,14 +53,14 @@ function expander(paths: string[] = []): (checkout: Checkout) => Stripe.Checkout
 }
 
 export class Api {
-    constructor(private readonly sessions: Sessions, private readonly payments: Payments) {}
+    constructor(private readonly sessions: Sessions, private readonly payments: Payments, private readonly account: Account) {}
 
     prepare(method: string, url: URL, parameters: unknown): Call {
         const id = /\b(cs|pi)_\w+/.exec(url.pathname)?.[0] ?? ""
         const route = `${method} ${id ? url.pathname.replace(id, "ID") : url.pathname}`
         switch (route) {
         case "POST /v1/checkout/sessions": {
-            const given = schemas.parse(schemas.sessionCreate, parameters), show = expander(given.expand)
+            const given = schemas.parse(schemas.sessionCreate, parameters), show = expander(this.account, given.expand)
             const execute = () => show(this.sessions.create(given, url.origin))
             return { operation: "sessions.create", email: given.customer_email ?? null, execute }
         }
@@ -80,13 +84,15 @@ export class Api {
             return this.list("refunds.list", url, parameters, intent => this.ofPayments(intent, payment => payment.refunds))
         case "GET /v1/disputes":
             return this.list("disputes.list", url, parameters, intent => this.ofPayments(intent, payment => payment.disputes))
+        case "GET /v1/shipping_rates":
+            return this.list("rates.list", url, parameters, () => [...this.sessions.all.values()].flatMap(({ rates }) => rates))
         default:
             throw new ApiError(404, `Unrecognized request URL (${method}: ${url.pathname}).`)
         }
     }
 
     private onSession(operation: Operation, id: string, parameters: unknown): Call {
-        const show = expander(schemas.parse(schemas.retrieve, parameters).expand), checkout = this.sessions.get(id)
+        const show = expander(this.account, schemas.parse(schemas.retrieve, parameters).expand), checkout = this.sessions.get(id)
         const execute = () => {
             if (operation === "sessions.expire") checkout.expire()
             return show(checkout)

@@ -35,6 +35,7 @@ function form({ session, given, rates, currency }: Checkout): string {
         session.allow_promotion_codes
             ? `${input("Promotion code", "code", false)}<p>Codes: ${[...PROMOTION_CODES.keys()].join(", ")}</p>` : "",
         select("Method", "method", methods),
+        given.custom_text ? `<p>${escape(given.custom_text.submit.message)}</p>` : "",
         "<button>Pay</button></form>",
         session.cancel_url === null ? "" : `<p><a href="${escape(session.cancel_url)}">Back</a></p>`,
     ].join("\n")

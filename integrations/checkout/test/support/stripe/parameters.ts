@@ -1,5 +1,6 @@
 // The parameters that the stand-in understands, with Stripe's limits. All others are refused, also those that Stripe knows:
 // to accept a parameter without its effect would make tests pass that should not.
+import { readFileSync } from "node:fs"
 import type Stripe from "stripe"
 import { z } from "zod"
 import { ApiError } from "./errors.js"
@@ -11,7 +12,9 @@ const flag = z.enum(["true", "false"]).transform(value => value === "true")
 const enabled = z.strictObject({ enabled: flag })
 const currency = z.string().toLowerCase()
     .refine(code => Intl.supportedValuesOf("currency").includes(code.toUpperCase()), "Invalid currency")
-const country = z.string().regex(/^[A-Z]{2}$/)
+/** The countries are those of the type AllowedCountry in Stripe's library. */
+const sessionTypes = readFileSync(new URL("resources/Checkout/Sessions.d.ts", import.meta.resolve("stripe")), "utf8")
+const country = z.enum(/type AllowedCountry = .*/.exec(sessionTypes)?.[0].match(/\b[A-Z]{2}\b/g) ?? [], "Invalid country")
 const url = text().refine(value => /^https?:\/\/[!-~]+$/.test(value) && URL.canParse(value), "Not a valid URL")
 const metadata = z.record(text(40).regex(/^[^[\]]*$/), z.string().max(500))
     .refine(pairs => Object.keys(pairs).length <= 50, "Metadata can have up to 50 keys")
@@ -57,6 +60,8 @@ export const sessionCreate = z.strictObject({
     locale: z.enum(LOCALES).optional(),
     success_url: url,
     cancel_url: url.optional(),
+    custom_text: z.strictObject({ submit: z.strictObject({ message: text(1200) }) }).optional(),
+    managed_payments: enabled.optional(),
     adaptive_pricing: enabled.optional(),
     automatic_tax: enabled.optional(),
     allow_promotion_codes: flag.optional(),

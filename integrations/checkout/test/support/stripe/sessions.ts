@@ -165,6 +165,13 @@ function check(given: SessionParameters, { session, currency, rates }: Checkout)
     const refuse = (param: string, message: string, code?: string) => {
         throw new ApiError(400, message, { param, code })
     }
+    // A new account can have Managed Payments on by default (https://github.com/alexmorrisnz/moodle-paygw_stripe/issues/78),
+    // which rules out tax and shipping parameters (https://docs.stripe.com/changelog/dahlia/2026-04-22/managed-payments).
+    for (const param of ["automatic_tax", "shipping_address_collection", "shipping_options"] as const) {
+        if (given[param] && given.managed_payments?.enabled !== false) {
+            refuse(param, `${param} cannot be used with Managed Payments, which this account has on by default.`)
+        }
+    }
     const lifetime = session.expires_at - session.created, total = session.amount_total ?? 0
     if (lifetime < 30 * 60) refuse("expires_at", "The `expires_at` timestamp must be at least 30 minutes from creation.")
     if (lifetime > 24 * 3600) refuse("expires_at", "The `expires_at` timestamp must be less than 24 hours from creation.")

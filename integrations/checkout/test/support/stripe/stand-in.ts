@@ -1,9 +1,11 @@
 // A local stand-in for Stripe: the HTTP server, with authentication, idempotency keys and the hooks for tests.
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http"
 import { text } from "node:stream/consumers"
+import { setTimeout as sleep } from "node:timers/promises"
 import { isDeepStrictEqual } from "node:util"
 import qs from "qs"
 import { listen } from "../ports.js"
+import { Account } from "./account.js"
 import { Api, type Call, type Operation } from "./api.js"
 import { ApiError } from "./errors.js"
 import { API_VERSION, newId } from "./objects.js"
@@ -50,13 +52,14 @@ function faultAnswer(fault: Fault): Answer | undefined {
 
 export class StripeStandIn {
     url = ""
+    readonly account = new Account()
     readonly webhooks: Webhooks
     private readonly emit: Emit = (event, email) => this.webhooks.add(event, email)
     readonly payments = new Payments(this.emit)
     readonly sessions = new Sessions(this.payments, this.emit)
     /** Every request that was executed or replayed, with the status of its answer. */
     readonly requests: (ApiRequest & { status: number })[] = []
-    private readonly api = new Api(this.sessions, this.payments)
+    private readonly api = new Api(this.sessions, this.payments, this.account)
     private readonly hooks = new Set<Hook>()
     private readonly remembered = new Map<string, { request: unknown, answer: Answer }>()
     private readonly expiry = setInterval(() => this.sessions.expireOverdue(), 1000).unref()
@@ -121,6 +124,7 @@ export class StripeStandIn {
             }
         }
         const answer = await this.answer(request, url, body).catch(answerOf)
+        await this.travel()
         if (!answer) return void response.destroy()
         response.writeHead(answer.status, {
             "content-type": "application/json", "request-id": newId("req"), "stripe-version": API_VERSION,
@@ -131,6 +135,8 @@ export class StripeStandIn {
     private async answer({ method = "", headers }: IncomingMessage, url: URL, body: string): Promise<Answer | undefined> {
         if (headers.authorization !== `Bearer ${this.key}`) throw new ApiError(401, "Invalid API Key provided.")
         if (headers["stripe-version"] !== API_VERSION) throw new ApiError(400, `The only API version is ${API_VERSION}.`)
+        this.account.admit(method, url.pathname)
+        await this.travel()
         const parameters = qs.parse(method === "GET" ? url.search.slice(1) : body, QUERY_LIMITS)
         const call = this.api.prepare(method, url, parameters)
         const idempotencyKey = method === "POST" ? headers["idempotency-key"]?.toString() : undefined
@@ -142,6 +148,10 @@ export class StripeStandIn {
         this.requests.push({ ...request, status: answer.status })
         const late = await this.runHooks("after", request)
         return late ? faultAnswer(late) : answer
+    }
+
+    private async travel(): Promise<void> {
+        if (this.account.latencyMs > 0) await sleep(this.account.latencyMs / 2)
     }
 
     private async runHooks(when: keyof Hook, request: ApiRequest): Promise<Fault | undefined> {

@@ -22,6 +22,16 @@ interface Delivery {
 const IN_FLIGHT_MAX = 8
 const RETRY_MAX_MS = 500
 
+/** The form is that of V1CheckoutSessionCompletedEventNotification and its siblings in Stripe's library. */
+export function thinBody({ body }: Notice): string {
+    const { id, type, created, livemode, data } = JSON.parse(body) as Stripe.CheckoutSessionCompletedEvent
+    const { id: objectId, object: kind } = data.object
+    return JSON.stringify({
+        id, object: "v2.core.event", type: `v1.${type}`, created: new Date(created * 1000).toISOString(), livemode,
+        related_object: { id: objectId, type: kind, url: `/v1/${kind.replace(".", "/")}s/${objectId}` },
+    } satisfies Partial<Stripe.Events.V1CheckoutSessionCompletedEventNotification>)
+}
+
 export class Webhooks {
     /** Events wait while there is none. */
     url: string | undefined

@@ -1,0 +1,83 @@
+/**
+ * Keeps an order from expiring while the delay is not the buyer's: while they wait for the payment page, and from their
+ * payment until the service has read it. Nothing here calls Stripe, so it works while Stripe is slow or unavailable.
+ *
+ * holdfast cannot shorten a deadline, so the deadline job extends it in small steps, and only when it is near.
+ */
+import { HoldfastError, type Schemas } from "@holdfast/client"
+import type { Job } from "../jobs.js"
+import type { Sale } from "../sales.js"
+import type { Service } from "../service.js"
+import { findSessions, isLeftFromTestMode, isUnread } from "./sessions.js"
+import { findWait, type Wait } from "./waits.js"
+
+type Order = Schemas["Order"]
+
+const GRACE_MS = 30_000
+/** The time that an order keeps in hand, which must outlast a restart of the service. */
+const RESERVE_MS = 30_000
+const PAID_RESERVE_MS = 120_000
+/** If Stripe is unavailable for longer, the units go back on sale. */
+const WAIT_MAX_MS = 3600_000
+
+function deadlineOf(order: Order): number {
+    return Date.parse(order.pay_by ?? "")
+}
+
+/** An order lasts this much longer than the payment page says, so that the event of a last-second payment comes in time. */
+function graceOf(sale: Sale): number {
+    return Math.min(GRACE_MS, sale.payment_timeout_ms / 10)
+}
+
+function reserveOf(sale: Sale | undefined): number {
+    return Math.min(RESERVE_MS, sale?.payment_timeout_ms ?? Infinity)
+}
+
+/** When the deadline job must first run for a buyer who waits. */
+export function guardTime(sale: Sale, order: Order): Date {
+    return new Date(deadlineOf(order) - reserveOf(sale))
+}
+
+/** The deadline for the payment page: the buyer has at least the time left that they had when they pressed Pay. */
+export function promisedDeadline(sale: Sale, order: Order, wait: Wait): Date {
+    if (!wait.credited) return new Date(deadlineOf(order))
+    const waitedMs = Math.min(Date.now() - wait.since.getTime(), WAIT_MAX_MS)
+    return new Date(Math.max(wait.pay_by.getTime() + waitedMs, deadlineOf(order) - graceOf(sale)))
+}
+
+/** Does nothing if the order has a later deadline or no longer waits for a payment. */
+async function extend(service: Service, order: Order, deadline: number): Promise<void> {
+    if (deadline <= deadlineOf(order)) return
+    try {
+        await service.holdfast.call("extendOrder",
+            { path: { order: order.order_id }, body: { pay_by: new Date(deadline).toISOString() } })
+    } catch (error) {
+        if (!(error instanceof HoldfastError)) throw error
+        // An order can be paid without an extension, so a missing permission must not keep its buyer waiting.
+        if (error.status === 403) service.log.error(`holdfast refuses to extend deadlines: ${error.message}`)
+        else if (error.code !== "ORDER_NOT_EXTENDABLE") throw error
+    }
+}
+
+/** Gives the buyer back the time of a wait that ends now. */
+export async function creditWait(service: Service, sale: Sale, order: Order, wait: Wait): Promise<void> {
+    if (wait.credited) await extend(service, order, promisedDeadline(sale, order, wait).getTime() + graceOf(sale))
+}
+
+/** The deadline job. Its key is the order's ID. */
+export async function guardDeadline(service: Service, { key, db }: Job): Promise<Date | undefined> {
+    const wait = await findWait(db, key)
+    const isWaiting = wait?.state === "waiting" && wait.credited && Date.now() - wait.since.getTime() < WAIT_MAX_MS
+    const unread = (await findSessions(db, "order_id", key)).filter(row => isUnread(row) && !isLeftFromTestMode(service, row.id))
+    if (!isWaiting && unread.length === 0) return
+    const order = await service.order(key)
+    if (order?.status !== "pending_payment") return
+    const isPaid = unread.some(row => row.announced === "paid")
+    const reserveMs = isPaid ? PAID_RESERVE_MS : reserveOf(await service.sales.get(order.sale_id))
+    let deadline = deadlineOf(order)
+    if (deadline - Date.now() <= reserveMs) {
+        deadline = Date.now() + 2 * reserveMs
+        await extend(service, order, deadline)
+    }
+    return new Date(deadline - reserveMs)
+}
