@@ -5,6 +5,7 @@ import { PLACES } from "../../src/service.js"
 import { Shop, until } from "../support/index.js"
 import { Faults, MOMENTS, type Sizes } from "./faults.js"
 import { seeded, shuffled } from "./random.js"
+import { SLOW_STRIPE } from "./rush.js"
 import { Scrambler } from "./scrambler.js"
 import { checkMails, checkMoney, checkUnits, distinct } from "./verdict.js"
 import { Visitor } from "./visitor.js"
@@ -16,13 +17,15 @@ export interface Options extends Sizes {
     concurrency: number
     /** The sale's time to pay. It only sets how long the drill waits for units to come back. */
     paymentTimeoutMs: number
+    /** The mail server refuses more. */
+    mailsPerSecond: number
 }
 
 const SIZES = ["42", "43"]
 const CONFIG = {
     trusted_proxies: ["127.0.0.1"], sign_in: undefined,
     stripe: {
-        promotion_codes: true, countries: ["DE", "AT"],
+        requests_per_second: undefined, promotion_codes: true, countries: ["DE", "AT"],
         delivery: Object.entries(DELIVERY).map(([label, EUR]) => ({ label, amounts: { EUR } })),
     },
 }
@@ -59,6 +62,8 @@ class Drill {
             await faults.at("sign-in")
         })
         const signInSeconds = secondsSince(start)
+        await faults.recovered()
+        const cpuMsPerSignIn = Math.round(faults.cpuMs() / this.visitors.length * 100) / 100
         await this.everyone(visitor => this.order(visitor, skus[visitor.number % skus.length]!))
         const orderSeconds = Math.round(secondsSince(start) - signInSeconds)
         await this.sellWhatReturns()
@@ -71,13 +76,18 @@ class Drill {
         checkMails(shop, winners.all)
         const { inbox } = shop.mail, receipts = inbox.filter(mail => mail.kind === "receipt")
         const mailsDoubled = inbox.length - distinct(inbox).length
-        // A kill can double the mails whose last byte has just left, and the service sends only so many at a time.
+        // A kill can double the mails that the server has not confirmed yet, and the service sends only so many at a time.
         assert.ok(mailsDoubled <= faults.serviceKills * PLACES.mail, `${mailsDoubled} mails were sent twice`)
         this.checkFaults()
+        const errors = this.visitors.flatMap(visitor => visitor.errors)
+        assert.deepEqual(errors.filter(error => !faults.lackedLeader(error)), [], "buyers saw error pages")
         const fates = winners.all.map(winner => winner.fate)
         return {
             seconds, signInSeconds, signInsPerSecond: Math.round(this.visitors.length / signInSeconds), orderSeconds,
             serviceKills: faults.kills, leaderKills: faults.leaderKills, servicePeakMiB: faults.peakMiB(),
+            cpuMsPerSignIn, errorPages: errors.length, waitingPages: sum(this.visitors.map(visitor => visitor.waitingPages)),
+            stripeRequests: shop.stripe.requests.length, stripeLimited: shop.stripe.account.limited,
+            mailsThrottled: shop.mail.throttled,
             stripeEvents: this.events.stripe.counts, holdfastEvents: this.events.holdfast.counts,
             orders: Object.fromEntries([...FATES, "missed"].map(fate => [fate, fates.filter(other => other === fate).length])),
             shipped: winners.all.filter(winner => winner.unit === "shipped").length, balance,
@@ -146,6 +156,8 @@ export async function drill(options: Options): Promise<Record<string, unknown>> 
     let shop: Shop | undefined, run: Drill | undefined
     try {
         shop = await Shop.start({ nodes: 3, config: CONFIG, eventProxy: holdfast.url })
+        Object.assign(shop.stripe.account, SLOW_STRIPE)
+        shop.mail.throttle = { perSecond: options.mailsPerSecond }
         holdfast.target = shop.privateUrl
         stripe.target = shop.url
         shop.stripe.webhooks.url = `${stripe.url}/events/stripe`

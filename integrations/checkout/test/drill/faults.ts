@@ -17,6 +17,17 @@ export interface Sizes {
     killsPerMoment: number
 }
 
+export interface Period {
+    from: number
+    to: number
+}
+
+/** The user and system time of all threads. Linux counts it in hundredths of a second. */
+function cpuMsOf(pid: number | undefined): number {
+    const fields = readFileSync(`/proc/${pid}/stat`, "ascii").replace(/.*\) /, "").split(" ")
+    return (Number(fields[11]) + Number(fields[12])) * 10
+}
+
 export class Faults {
     readonly kills: Record<Moment, number> = { "sign-in": 0, "session": 0, "payment": 0, "refund": 0, "receipt": 0 }
     /** order: amid the winners' orders. payment: the service has read a payment, and is about to report it. */
@@ -24,6 +35,9 @@ export class Faults {
     private readonly sinceKill = { ...this.kills }
     private readonly spacing: Record<Moment, number>
     private peakKiB = 0
+    /** The CPU time of the killed processes, less what all processes needed to start. */
+    private cpuOffsetMs: number
+    private readonly elections: Period[] = []
     /** A moment's further kills wait until the service has run for as long as its start took, so that the work goes on. */
     private sparedUntil = 0
     private dying = false
@@ -33,6 +47,7 @@ export class Faults {
 
     constructor(private readonly shop: Shop, private readonly sizes: Sizes, private readonly fail: (error: unknown) => void) {
         const { buyers, units, killsPerMoment } = sizes, spread = (occasions: number) => occasions / (killsPerMoment + 1)
+        this.cpuOffsetMs = -cpuMsOf(shop.service.pid)
         this.spacing = {
             "sign-in": spread(buyers), "session": spread(units / 2), "payment": spread(units), "refund": spread(units / 10),
             "receipt": spread(units / 3),
@@ -61,6 +76,16 @@ export class Faults {
         return Math.round(this.peakKiB / 1024)
     }
 
+    /** The CPU time of all the service's processes so far, without their starts. */
+    cpuMs(): number {
+        return this.cpuOffsetMs + cpuMsOf(this.shop.service.pid)
+    }
+
+    /** On a busy machine, an election can outlast the service's timeout. */
+    lackedLeader({ from, to }: Period): boolean {
+        return this.elections.some(election => election.from <= to && from <= election.to)
+    }
+
     /** Returns when the service is dead, if its time has come. It is started again in the background. */
     async at(moment: Moment): Promise<void> {
         const isDue = () => !this.dying && !this.stopped && this.kills[moment] < this.sizes.killsPerMoment
@@ -71,12 +96,14 @@ export class Faults {
         await up // it works for a moment before its start is noticed
         if (!isDue() || up !== this.serviceUp) return
         this.peakMiB()
+        this.cpuOffsetMs = this.cpuMs()
         this.kills[moment]++
         this.sinceKill[moment] = 0
         this.dying = true
         const killedAt = Date.now(), dead = this.shop.service.kill().then(() => this.dying = false)
         this.serviceUp = dead.then(async () => {
             await this.shop.service.start()
+            this.cpuOffsetMs -= cpuMsOf(this.shop.service.pid)
             this.sparedUntil = Date.now() + (Date.now() - killedAt)
         }).catch(this.fail)
         await dead
@@ -91,13 +118,18 @@ export class Faults {
             const { leader_id } = await cluster.admin.call("getCluster")
             return leader_id !== other && leader_id
         })
+        const election = { from: Date.now(), to: Infinity }
+        this.elections.push(election)
         const dead = (async () => {
             await earlier
             const id = await leader()
             await cluster.kill(`node-${id}`)
             return id
         })()
-        this.clusterUp = dead.then(leader).then(() => cluster.revive()).catch(this.fail)
+        this.clusterUp = dead.then(leader).then(() => {
+            election.to = Date.now()
+            return cluster.revive()
+        }).catch(this.fail)
         await dead
     }
 

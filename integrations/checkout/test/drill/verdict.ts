@@ -36,9 +36,9 @@ export async function checkUnits(shop: Shop, sale: string, stock: Map<string, nu
     const { status, stdout, stderr } = await shop.service.run("warehouse", sale)
     assert.equal(status, 0, stderr)
     const byOrder = (a: { order_id?: string }, b: { order_id?: string }) => a.order_id!.localeCompare(b.order_id!)
-    const expected = winners.filter(winner => winner.unit === "shipped").map(({ order, sku, address, visitor }) => ({
+    const expected = winners.filter(winner => winner.unit === "shipped").map(({ order, sku, address, visitor, fate }) => ({
         order_id: order, paid_with: "", replaces: "", sku, title: `Runner, size ${sku.slice(-2)}`, quantity: "1", ...address,
-        line2: "", state: "", email: visitor.email, hold: "",
+        line2: "", state: "", email: visitor.email, hold: fate === "part refund at Stripe" ? "partly refunded at Stripe" : "",
     }))
     assert.deepEqual(parse<Record<string, string>>(stdout, { bom: true, columns: true }).sort(byOrder), expected.sort(byOrder))
 }

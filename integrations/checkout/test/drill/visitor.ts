@@ -5,13 +5,16 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { Holdfast, HoldfastError } from "@holdfast/client"
 import { PATIENCE_MS } from "@holdfast/fixture"
 import { type Checkout, type Shop, until } from "../support/index.js"
-import { untilDespiteKills } from "./faults.js"
+import { type Period, untilDespiteKills } from "./faults.js"
 
 const AGAIN_MS = 300
 
 export class Visitor {
     /** Requests that got no answer from the service. */
     unanswered = 0
+    waitingPages = 0
+    /** Requests that got an error page. */
+    readonly errors: (Period & { target: string })[] = []
     email: string
     private token = ""
 
@@ -69,12 +72,18 @@ export class Visitor {
         const headers = { "x-forwarded-for": `10.${this.number >> 16}.${this.number >> 8 & 255}.${this.number & 255}` }
         let repeated = false
         return untilDespiteKills(this.shop, `an answer to ${target}`, async () => {
+            const from = Date.now()
             const response = await this.shop.fetch(target, form, headers)
                 .then(response => response.arrayBuffer().then(() => response)).catch(() => undefined)
+            if (response?.status === 202) {
+                this.waitingPages++
+                return sleep(Number(response.headers.get("refresh")) * 1000, undefined)
+            }
             if (response && response.status !== 503) {
                 return { status: response.status, location: response.headers.get("location") ?? "", repeated }
             }
-            if (!response) this.unanswered++
+            if (response) this.errors.push({ target, from, to: Date.now() })
+            else this.unanswered++
             repeated = true
             return sleep(AGAIN_MS, undefined)
         })

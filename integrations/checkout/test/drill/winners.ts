@@ -11,16 +11,18 @@ export const PRICE = 11_999
 export const DELIVERY = { Standard: 490, Express: 1290 }
 const GOODWILL = 1050
 const HOUR_MS = 3600_000
+/** Close enough to the deadline for the service to extend it, and far enough for any number of restarts. */
+const NEAR_MS = 90_000
 const POLL_MS = 250
 
 /** These sell the unit for good. Only they are dealt for a unit that has come back. */
 const PLAIN = ["card", "code TEN", "code FREE", "second card", "debit"] as const
 export const FATES = [...PLAIN, "debit fails", "never comes", "leaves the checkout", "late", "late and sold out",
     "refund in holdfast", "part refund in holdfast", "refund at Stripe", "part refund at Stripe", "dispute lost",
-    "dispute won"] as const
+    "dispute won", "unreadable"] as const
 export type Fate = typeof FATES[number]
 
-/** All other orders are extended by an hour, so that their outcome does not depend on the machine's speed. */
+/** All other orders are extended, so that their outcome does not depend on the machine's speed. */
 const EXPIRING: Fate[] = ["debit fails", "never comes", "leaves the checkout", "late", "late and sold out"]
 
 export interface Winner {
@@ -53,13 +55,17 @@ export class Winners {
     private readonly stories: Promise<void>[] = []
     /** Stripe fails to expire the sessions of these addresses, which lets their buyers pay late. */
     private readonly lingering = new Set<string | null>()
+    /** Stripe refuses to show the sessions of these addresses. */
+    private readonly unreadable = new Set<string | null>()
 
     constructor(private readonly shop: Shop, units: number, private readonly timeoutMs: number, private readonly random: Random,
                 private readonly fail: (error: unknown) => void) {
         this.deck = shuffled(Array.from({ length: units }, (_, i) => ({ fate: FATES[i % FATES.length]!, misses: 0 })), random)
         shop.stripe.hook({
-            before: ({ operation, email }) =>
-                operation === "sessions.expire" && this.lingering.has(email) ? 500 : undefined,
+            before: ({ operation, email }) => {
+                if (operation === "sessions.expire" && this.lingering.has(email)) return 500
+                if (operation === "sessions.retrieve" && this.unreadable.has(email)) return 429
+            },
         })
     }
 
@@ -88,7 +94,8 @@ export class Winners {
     private async begin(winner: Winner, { fate, misses }: Card): Promise<Checkout | undefined> {
         if (fate === "never comes") return undefined
         if (fate.startsWith("late")) this.lingering.add(winner.visitor.email)
-        const held = await this.extend(winner, EXPIRING.includes(fate) ? this.timeoutMs * (2 ** misses - 1) : HOUR_MS)
+        const ample = fate === "unreadable" ? NEAR_MS : HOUR_MS
+        const held = await this.extend(winner, EXPIRING.includes(fate) ? this.timeoutMs * (2 ** misses - 1) : ample)
         const checkout = held ? await winner.visitor.reachCheckout() : undefined
         if (checkout?.session.status === "open") return checkout
         winner.fate = "missed"
@@ -122,13 +129,25 @@ export class Winners {
         const { fate } = winner
         if (fate === "second card") assert.throws(() => checkout.pay({ method: "declined" }), /insufficient funds/)
         const code = /^code (\w+)/.exec(fate)?.[1]
+        const hidden = fate === "unreadable" ? await this.hide(winner) : undefined
         const kept = await this.pay(winner, checkout, { code, method: fate === "debit" ? "sepa_debit" : "card" })
         if (fate === "debit") {
             await this.orderThat(winner, order => order.payment_pending === true)
             checkout.succeed()
         }
+        if (hidden) {
+            const { status } = await this.orderThat(winner, order => order.pay_by !== hidden.pay_by || order.status === "expired")
+            assert.equal(status, "pending_payment", "a buyer who paid in time has lost the unit")
+            this.unreadable.delete(winner.visitor.email)
+        }
         await this.reaches(winner, "paid")
         Object.assign(winner, { receipt: true, kept, unit: "shipped" }, await this.afterwards(winner, checkout, kept))
+    }
+
+    /** The service cannot read the payment until it has extended the deadline. Returns the order as it is now. */
+    private hide(winner: Winner): Promise<Schemas["Order"]> {
+        this.unreadable.add(winner.visitor.email)
+        return this.reaches(winner, "pending_payment")
     }
 
     private async afterwards(winner: Winner, checkout: Checkout, total: number): Promise<Partial<Winner>> {

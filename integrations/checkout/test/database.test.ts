@@ -1,0 +1,53 @@
+// The service's database: that of an earlier release, and behind a connection pooler.
+import assert from "node:assert/strict"
+import { spawn } from "node:child_process"
+import { readFileSync, writeFileSync } from "node:fs"
+import { after, test } from "node:test"
+import { reservePort, Shop, until } from "./support/index.js"
+import { assertOutcome } from "./support/purchases.js"
+
+const PAID = { status: "paid" as const, kept: 12_000, mails: ["receipt"] }
+
+const shop = await Shop.start({ serve: false })
+after(() => shop.stop())
+const sale = await shop.createSale()
+
+test("the database of release 3e526ac3 is migrated with all its data, and its buyers keep their IDs", async () => {
+    await shop.query(readFileSync(new URL("../../test/database-3e526ac3.sql", import.meta.url), "utf8"))
+    // A migration may make a job run earlier.
+    const tables = await shop.query(`
+        SELECT format('SELECT row(%s)::text FROM checkout.%I ORDER BY 1', string_agg(column_name, ', '), table_name) AS read
+        FROM information_schema.columns WHERE table_schema = 'checkout' AND column_name NOT IN ('version', 'due_at')
+        GROUP BY table_name`)
+    const dump = () => Promise.all(tables.map(({ read }) => shop.query(String(read))))
+    const before = await dump(), buyers = await shop.query("SELECT email, user_id FROM checkout.buyers")
+    const planned = await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1")
+    assert.deepEqual(before.map(rows => rows.length > 0), Array(6).fill(true))
+
+    const shown = await shop.service.run("show", "ada@mail.example")
+    assert.match(shown.stdout, /Heidestraße 17/, shown.stderr)
+    assert.deepEqual(await shop.query("SELECT version > 1 AS migrated FROM checkout.installation"), [{ migrated: true }])
+    assert.deepEqual(await dump(), before)
+    assert.deepEqual(await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1"), planned)
+    await shop.service.start()
+    for (const { email, user_id } of buyers) assert.equal((await shop.signIn(sale, String(email))).userId, user_id)
+    await shop.service.kill()
+})
+
+test("a purchase works through PgBouncer with session pooling", async t => {
+    const pooled = await shop.sibling({ serve: false }), port = await reservePort()
+    const config = `${pooled.dir}/pgbouncer.ini`
+    writeFileSync(config, [
+        "[databases]", `* = host=${shop.cluster.dir}/pg user=postgres`,
+        "[pgbouncer]", "listen_addr = 127.0.0.1", `listen_port = ${port}`, "unix_socket_dir =", "auth_type = any",
+        "pool_mode = session", ...process.getuid?.() === 0 ? ["user = postgres"] : [],
+    ].join("\n"))
+    const bouncer = spawn("/usr/sbin/pgbouncer", [config], { stdio: ["ignore", "ignore", "pipe"] })
+    t.after(() => bouncer.kill("SIGKILL"))
+    let log = ""
+    bouncer.stderr.on("data", chunk => log += String(chunk))
+    await until(() => `PgBouncer: ${log}`, () => log.includes("process up"))
+    pooled.configure({ postgres_url: `postgresql://postgres@127.0.0.1:${port}/${pooled.name}` })
+    await pooled.service.start()
+    await assertOutcome(pooled, await pooled.buy(sale), PAID)
+})

@@ -1,0 +1,205 @@
+// Stripe's limits and an account's settings: the queue, the waiting page, deadlines, permissions and thin events.
+import assert from "node:assert/strict"
+import { after, describe, test } from "node:test"
+import { decodeJwt, SignJWT } from "jose"
+import Stripe from "stripe"
+import { StripeQueue } from "../src/payments/stripe.js"
+import { PLACES } from "../src/service.js"
+import { formatTime } from "../src/words/index.js"
+import { rush } from "./drill/rush.js"
+import { type Buyer, locationOf, type Operation, Shop, Signal, STAFF, until } from "./support/index.js"
+import { afterWaiting, assertOutcome, cancel, recordRefund } from "./support/purchases.js"
+import { thinBody } from "./support/stripe/webhooks.js"
+
+const PAID = { status: "paid" as const, kept: 12_000, mails: ["receipt"] }
+const GRACE_MS = 30_000
+const DELIVERY = { countries: ["DE"], delivery: [{ label: "Post", amounts: { EUR: 490 } }], requests_per_second: undefined }
+
+const shop = await Shop.start()
+after(() => shop.stop())
+const sale = await shop.createSale()
+
+const deadlineOf = async (order: string) => Date.parse((await shop.getOrder(order)).pay_by ?? "")
+
+/** Stripe responds with 429 until the returned function is called. */
+function limit(operation: Operation, { email }: Pick<Buyer, "email">): () => void {
+    return shop.stripe.hook({ before: request => request.operation === operation && request.email === email ? 429 : undefined })
+}
+
+describe("Stripe", { concurrency: true }, () => {
+    test("requests are paced, urgent ones go first, and a 429 is retried at a lower rate", async () => {
+        const queue = new StripeQueue(25), sent: string[] = [], start = performance.now()
+        const send = (name: string, ...statuses: number[]) => queue.send(name.startsWith("paid"), () => {
+            sent.push(name)
+            const response = new Stripe.HttpClientResponse(statuses.shift() ?? 200, {})
+            return Promise.resolve(Object.assign(response, { toJSON: () => Promise.resolve({}) }))
+        })
+        // A request goes immediately if its time has come, so the clock must stand still while they are queued.
+        const clock = test.mock.method(performance, "now", () => start)
+        const responses = ["a", "b", "c", "paid 1", "d", "paid 2"].map(name => send(name))
+        clock.mock.restore()
+        await Promise.all(responses)
+        assert.deepEqual(sent, ["a", "paid 1", "paid 2", "b", "c", "d"])
+        assert.ok(performance.now() - start >= 5 * 40)
+        const { perSecond } = queue
+        assert.equal((await send("e", 429)).getStatusCode(), 200)
+        assert.ok(queue.perSecond < perSecond)
+    })
+
+    test("a crowd beyond the rate limit sees no error", async t => {
+        t.diagnostic(JSON.stringify(await rush(await shop.sibling({ config: { stripe: { requests_per_second: undefined } } }), 40)))
+    })
+
+    test("a silent Stripe occupies no connections, and those who wait are served oldest first, also after a kill", async () => {
+        const other = await shop.sibling(), own = await shop.createSale()
+        const buyers = await Promise.all(Array.from({ length: PLACES.session + 3 }, () => other.signIn(own)))
+        await Promise.all(buyers.map(buyer => other.order(buyer)))
+        let arrived = new Map<string | null, Signal>()
+        const resume = other.stripe.hook({
+            before: ({ operation, email }) => {
+                if (operation !== "sessions.create") return
+                if (!arrived.has(email)) arrived.set(email, new Signal())
+                return arrived.get(email)?.fired
+            },
+        })
+        const press = async (buyer: Buyer) => assert.equal((await other.fetch(await other.payLink(buyer))).status, 202)
+        const late = buyers.slice(PLACES.session)
+        await Promise.all(buyers.slice(0, PLACES.session).map(press))
+        for (const buyer of [...late, ...late.toReversed()]) await press(buyer)
+        await until("all places to be taken", () => arrived.size >= PLACES.session)
+        assert.ok((await other.query("SELECT FROM pg_stat_activity WHERE datname = current_database()")).length < 20)
+        await other.service.kill()
+        arrived = new Map()
+        await other.service.start()
+        await until("all places to be taken again", () => arrived.size >= PLACES.session)
+        for (const [index, { email }] of late.entries()) {
+            [...arrived.values()][index]?.fire()
+            assert.equal(await until("the next request", () => [...arrived.keys()][PLACES.session + index]), email)
+        }
+        resume()
+        for (const signal of arrived.values()) signal.fire()
+        await Promise.all(buyers.map(buyer => other.startPayment(buyer)))
+    })
+
+    test("the waiting page continues by itself, the wait is added to the deadline, and Stripe's page names it", async () => {
+        const buyer = await shop.signIn(sale), order = await shop.order(buyer), link = await shop.payLink(buyer)
+        const first = await deadlineOf(order), resume = limit("sessions.create", buyer), pressed = Date.now()
+        const page = await shop.fetch(link)
+        assert.deepEqual([page.status, Number(page.headers.get("refresh")) > 0], [202, true])
+        assert.match(await page.text(), /Halden Runner[^]*stays reserved/)
+        resume()
+        const checkout = await shop.startPayment(buyer), credit = await deadlineOf(order) - first - GRACE_MS
+        assert.ok(credit >= 3000 && credit <= Date.now() - pressed, `${credit} ms`)
+        const times = Array.from({ length: credit / 1000 + 2 }, (_, second) => formatTime("en", new Date(first + second * 1000)))
+        assert.ok(times.some(time => checkout.given.custom_text?.submit.message === `Your order is reserved until ${time}.`))
+    })
+
+    test("a buyer who waits beyond the deadline keeps the unit", async () => {
+        // If the machine is too slow to react before the deadline, another buyer gets twice the time.
+        for (let payment_timeout_ms = 4000; ; payment_timeout_ms *= 2) {
+            const buyer = await shop.signIn(await shop.createSale({ payment_timeout_ms, late_payment: "refund" }))
+            const resume = limit("sessions.create", buyer), order = await shop.order(buyer), payBy = await deadlineOf(order)
+            const link = await shop.payLink(buyer).catch(() => "/pay")
+            await shop.fetch(link)
+            await until("the deadline", () => !payBy || Date.now() > payBy)
+            const { status } = await shop.fetch(link)
+            resume()
+            const target = (await afterWaiting(shop, link)).headers.get("location")
+            if (status === 202 && target?.startsWith(shop.stripe.url)) return
+            assert.ok(payment_timeout_ms < 60_000, `${status}, and then ${target}`)
+        }
+    })
+
+    test("an expired token counts only with a valid signature, and only after a wait", async () => {
+        const buyer = await shop.signIn(sale)
+        await shop.order(buyer)
+        const claims = decodeJwt((await shop.payLink(buyer)).split("=")[1] ?? "")
+        const reachesStripe = async (secret: string) => {
+            const token = await new SignJWT({ ...claims, exp: 1 }).setProtectedHeader({ alg: "HS256", typ: "order+jwt" })
+                .sign(Buffer.from(secret))
+            return (await locationOf(await shop.fetch(`/pay?order=${token}`))).startsWith(shop.stripe.url)
+        }
+        assert.equal(await reachesStripe(shop.cluster.secret("checkout")), false)
+        await shop.startPayment(buyer)
+        assert.equal(await reachesStripe(shop.cluster.secret("checkout")), true)
+        assert.equal(await reachesStripe("another secret".repeat(3)), false)
+    })
+
+    test("pressing Pay again gains no time, and new orders gain some only three times", async () => {
+        const buyer = await shop.signIn(sale), gained = []
+        for (let round = 0; round < 4; round++) {
+            const order = await shop.order(buyer), first = await deadlineOf(order)
+            const checkout = await shop.startPayment(buyer), extended = await deadlineOf(order)
+            await shop.fetch(checkout.successUrl)
+            assert.equal(await shop.startPayment(buyer), checkout)
+            assert.equal(await deadlineOf(order), extended)
+            gained.push(extended > first)
+            await cancel(shop, order)
+        }
+        assert.deepEqual(gained, [true, true, true, false])
+    })
+
+    test("a payment in time keeps the unit beyond the deadline while Stripe refuses to be read", async () => {
+        // If the machine is too slow to react before the deadline, another buyer gets twice the time.
+        for (let payment_timeout_ms = 3000; ; payment_timeout_ms *= 2) {
+            assert.ok(payment_timeout_ms < 60_000, "every order has expired")
+            const buyer = await shop.signIn(await shop.createSale({ payment_timeout_ms, units: 1 }))
+            const order = await shop.order(buyer), checkout = await shop.startPayment(buyer).catch(() => undefined)
+            const payBy = await deadlineOf(order)
+            if (checkout?.session.status !== "open" || !payBy) continue
+            const resume = limit("sessions.retrieve", buyer)
+            checkout.pay()
+            await until("the deadline", () => Date.now() > payBy)
+            const rival = await shop.order(await shop.signIn(buyer.sale)).catch((error: { code?: string }) => error.code)
+            resume()
+            if (rival === "SOLD_OUT") return assertOutcome(shop, { order, email: buyer.email }, PAID)
+        }
+    })
+
+    test("a session of the previous release, which has no stored address, is used again", async () => {
+        const { buyer, checkout } = await shop.reachCheckout(sale)
+        await shop.query("UPDATE checkout.sessions SET url = NULL WHERE id = $1", checkout.id)
+        assert.equal(await shop.startPayment(buyer), checkout)
+    })
+
+    test("a thin event pays the order, and the staff are told the real cause", async () => {
+        const purchase = await shop.reachCheckout(sale), { webhooks } = shop.stripe
+        webhooks.drop(({ email }) => email === purchase.email)
+        purchase.checkout.pay()
+        const body = thinBody(webhooks.history.at(-1) ?? assert.fail())
+        assert.equal(await webhooks.post(body, webhooks.sign(body, "whsec_second_endpoint")), 400)
+        assert.equal(await webhooks.post(body), 400)
+        await assertOutcome(shop, purchase, PAID)
+        await shop.mail.waitFor(STAFF, "staff")
+        for (const { text } of shop.mail.to(STAFF)) assert.match(text, /thin events/)
+    })
+
+    test("check names missing permissions, refused settings and unfit sales; the listed permissions suffice", async () => {
+        const other = await shop.sibling({ config: { stripe: DELIVERY } }), { account, sessions } = other.stripe
+        const check = async (expected: number) => {
+            const { status, stdout } = await other.service.run("check")
+            assert.equal(status, expected, stdout)
+            return stdout
+        }
+        account.permissions = { checkout_session: "read", payment_intent: "read", charge: "read" }
+        assert.match(await check(2), /^wrong +stripe.key_file: .*Sessions.*Intents.*Refunds.*Disputes.*Shipping Rates/m)
+        account.permissions =
+            { checkout_session: "write", payment_intent: "write", charge: "write", dispute: "read", shipping_rate: "read" }
+        await shop.createSale({ id: "large", units: 1500, payment_timeout_ms: 300_000 })
+        await shop.createSale({ id: "line", units: 450, allocation: "line", line_payment_timeout_ms: 300_000, currency: "CHF" })
+        const output = await check(0)
+        assert.match(output, /^warning +sales: .*Sale large allows 300 s .* 3000 units can need 520 s/m)
+        assert.match(output, /Sale line allows 300 s .* 330 s .* line_payment_timeout_ms\. Sale line cannot be paid/)
+        assert.match(output, /Sale large does not announce the delivery/)
+        assert.ok(!output.includes(`Sale ${sale} allows`))
+        assert.deepEqual([...sessions.all.values()].map(({ session }) => session.status), ["expired"])
+
+        const purchase = await other.buy(sale)
+        await recordRefund(other, purchase.order, { amount: 490 })
+        await assertOutcome(other, purchase, { ...PAID, refunded: 490, refunds: [490], mails: ["receipt", "refunded"] })
+        other.configure({ stripe: { countries: ["DE", "CU"] } })
+        assert.match(await check(2), /^wrong +stripe.countries: Stripe refuses/m)
+    })
+})
+
+test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced())
