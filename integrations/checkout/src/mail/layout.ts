@@ -48,7 +48,7 @@ export function htmlPart({ language, brand, subject, blocks }: Message): string 
     const logo = brand.logo_url
         && html`<img src="${brand.logo_url}" alt="${brand.shop}" height="36" style="max-width:100%;object-fit:contain">`
     const links = footerLinks(brand, language)
-        .map(({ label, url }) => html`<a href="${url}" style="color:#555555;margin-right:12px">${label}</a> `)
+        .map(({ label, url }) => html`<a href="${url}" style="color:#555555;margin-right:12px;white-space:nowrap">${label}</a> `)
     return html`<!doctype html><html lang="${language}"><head><meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1"><title>${subject}</title></head>
 <body style="margin:0;background:#f3f3f3">

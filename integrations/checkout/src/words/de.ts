@@ -34,7 +34,6 @@ export const de: Words = {
         staff: "Team-Seite",
         privacy: "Datenschutz",
         imprint: "Impressum",
-        warehouse: "Lagerlisten",
     },
     order: {
         heading: id => `Bestellung ${id}`,

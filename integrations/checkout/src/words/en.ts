@@ -33,7 +33,6 @@ export const en = {
         staff: "Staff page",
         privacy: "Privacy",
         imprint: "Legal notice",
-        warehouse: "Warehouse lists",
     },
     order: {
         heading: (id: string): string => `Order ${id}`,

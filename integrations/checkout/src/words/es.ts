@@ -33,7 +33,6 @@ export const es: Words = {
         staff: "Página del personal",
         privacy: "Privacidad",
         imprint: "Aviso legal",
-        warehouse: "Listas del almacén",
     },
     order: {
         heading: id => `Pedido ${id}`,

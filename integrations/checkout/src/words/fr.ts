@@ -33,7 +33,6 @@ export const fr: Words = {
         staff: "Espace équipe",
         privacy: "Confidentialité",
         imprint: "Mentions légales",
-        warehouse: "Listes pour l’entrepôt",
     },
     order: {
         heading: id => `Commande ${id}`,

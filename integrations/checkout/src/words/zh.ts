@@ -31,7 +31,6 @@ export const zh: Words = {
         staff: "员工页面",
         privacy: "隐私政策",
         imprint: "法律声明",
-        warehouse: "仓库清单",
     },
     order: {
         heading: id => `订单 ${id}`,
