@@ -39,6 +39,9 @@ endif
 # Given parts, all from Debian packages (tools/setup installs them).
 libuv = dependency('libuv', version: '>=1.44')
 libnghttp2 = dependency('libnghttp2', version: '>=1.52')
+if cc.has_function('nghttp2_option_set_stream_reset_rate_limit', dependencies: libnghttp2) # 1.57, or backported
+  libnghttp2 = declare_dependency(dependencies: libnghttp2, compile_args: '-DHAVE_NGHTTP2_RESET_LIMIT')
+endif
 liburing = dependency('liburing', version: '>=2.3')
 libsodium = dependency('libsodium')
 libcrypto = dependency('libcrypto', version: '>=3.0')

@@ -28,6 +28,8 @@ static void feed_http2(struct connection *c, const struct out *plain)
         return;
     }
     if (c->writing) {
+        /* Refusals count in nobody's share of the exchanges, so they must not wait in them. */
+        http2_response_submit_answered(c->http2);
         connection_pause(c);
     }
     connection_choose_wait(c);

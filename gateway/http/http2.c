@@ -7,11 +7,11 @@
  * Failure modes:
  * - Memory. Whatever nghttp2 allocates, including header tables and queued frames, is counted and
  *   charged to the budget, as are responses that wait for a window.
- * - Floods. Each frame costs a credit, and only completed responses, wanted bodies and time earn
+ * - Floods. Each frame costs a credit, and only completed responses, bodies and time earn
  *   credits. One rule thus covers resets, PING, SETTINGS, CONTINUATION, empty frames and whatever
  *   else costs CPU time without reaching a request limit.
  * - Slow streams. They end alone, because the connection may be a proxy's that carries others.
- * - The process ends. The first response comes with a GOAWAY that only asks for no new streams,
+ * - The process ends. The next flush sends a GOAWAY that only asks for no new streams,
  *   and the final one follows when streams that were on their way have arrived (RFC 9113 §6.8). */
 #include <malloc.h>
 #include <sys/mman.h>
@@ -116,11 +116,6 @@ static void earn(struct http2 *h, uint64_t credits)
 void http2_credit_content(struct http2 *h, size_t size)
 {
     earn(h, size / CREDIT_CONTENT_SIZE);
-}
-
-void http2_credit_response(struct http2 *h)
-{
-    earn(h, CREDITS_PER_RESPONSE);
 }
 
 static void credit_time(struct http2 *h)
@@ -336,7 +331,7 @@ static int frame_sent_cb(nghttp2_session *nghttp2, const nghttp2_frame *frame, v
     }
     if ((frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
         (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)) {
-        http2_credit_response(h);
+        earn(h, CREDITS_PER_RESPONSE);
     }
     return 0;
 }
@@ -357,11 +352,10 @@ static void append_frames(struct http2 *h)
 static void announce_end(struct http2 *h)
 {
     uint64_t now_ms = http2_now_ms(h);
-    if (h->notice_ms == 0 && has_streams(h, STAGE_ANSWERED)) {
+    if (h->notice_ms == 0) {
         h->notice_ms = now_ms;
         CHECK(nghttp2_submit_shutdown_notice(h->nghttp2) == 0);
-    } else if (h->notice_ms != 0 && !h->refuses_streams &&
-               now_ms - h->notice_ms >= CONNECTION_LAST_CHANCE_MS) {
+    } else if (!h->refuses_streams && now_ms - h->notice_ms >= CONNECTION_LAST_CHANCE_MS) {
         h->refuses_streams = true;
         CHECK(nghttp2_submit_goaway(h->nghttp2, NGHTTP2_FLAG_NONE,
                                     nghttp2_session_get_last_proc_stream_id(h->nghttp2),
@@ -383,7 +377,9 @@ void http2_send(struct http2 *h, struct out *output, size_t size_max)
 
 void http2_send_goaway(struct http2 *h, struct out *output)
 {
-    (void)nghttp2_session_terminate_session(h->nghttp2, NGHTTP2_NO_ERROR);
+    if (!h->has_failed) {
+        (void)nghttp2_session_terminate_session(h->nghttp2, NGHTTP2_NO_ERROR);
+    }
     h->output = output;
     h->output_size_max = SIZE_MAX;
     append_frames(h);
@@ -426,6 +422,10 @@ static void create_session(struct http2 *h)
     http2_request_set_callbacks(callbacks);
     http2_response_set_callbacks(callbacks);
     nghttp2_option_set_no_closed_streams(options, 1);
+#ifdef HAVE_NGHTTP2_RESET_LIMIT
+    /* Credits limit resets. nghttp2's fixed rate would cut off a busy proxy with all its orders. */
+    nghttp2_option_set_stream_reset_rate_limit(options, UINT64_MAX, 0);
+#endif
     CHECK(nghttp2_session_server_new3(&h->nghttp2, callbacks, h, options, &allocator) == 0);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);

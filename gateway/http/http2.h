@@ -22,6 +22,8 @@ void http2_destroy(struct http2 *h);
 void http2_receive(struct http2 *h, const char *data, size_t size);
 /* The stream's exchange has its response. */
 void http2_answered(struct http2_stream *stream);
+/* Copies the responses that are ready into the session, and releases their exchanges. */
+void http2_response_submit_answered(struct http2 *h);
 
 /* Appends the frames that are ready, until output has size_max bytes or up to one frame more. It
  * releases the exchanges that are answered, and runs no request. */

@@ -9,9 +9,11 @@
 #include "gateway/http/budget.h"
 #include "gateway/http/http2_session.h"
 
-/* A request that expects a response of this size runs only while the others' responses are small.
- * Orders never wait. */
+/* A request that expects a response of this size waits for others of its kind. Orders and long polls
+ * neither wait nor make it wait. */
 #define LARGE_ANSWER_SIZE ((size_t)8 * HTTP_ANSWER_SIZE)
+/* It also waits while the session holds this much, which is mostly responses without a window. */
+#define UNSENT_SIZE_MAX (1u << 20)
 /* One byte can repeat a large field of the header table, so discarded fields cost by their size. */
 #define DISCARDED_CREDIT_SIZE 256
 
@@ -20,6 +22,9 @@
 static void begin_running(struct http2_stream *s)
 {
     budget_keep(s->exchange, 0);
+    if (s->exchange->answer_size < LARGE_ANSWER_SIZE) {
+        s->exchange->answer_size = 0;
+    }
     s->session->connection->answers_size += s->exchange->answer_size;
     http2_stream_move(s, STAGE_RUNNING);
 }
@@ -45,10 +50,15 @@ static void wait_in(struct http2_stream *s, enum http2_stage stage)
     http2_stream_move(s, stage);
 }
 
+static bool large_answer_fits(const struct http2 *h)
+{
+    return connection_answers_fit(h->connection) && http2_buffered_size(h) < UNSENT_SIZE_MAX;
+}
+
 static void request_complete(struct http2_stream *s)
 {
     const struct http2 *h = s->session;
-    bool has_room = h->streams[STAGE_QUEUED].first == NULL && connection_answers_fit(h->connection);
+    bool has_room = h->streams[STAGE_QUEUED].first == NULL && large_answer_fits(h);
     if (has_room || s->exchange->answer_size < LARGE_ANSWER_SIZE) {
         run(s);
     } else {
@@ -58,7 +68,7 @@ static void request_complete(struct http2_stream *s)
 
 void http2_request_run_queued(struct http2 *h)
 {
-    while (h->streams[STAGE_QUEUED].first != NULL && connection_answers_fit(h->connection)) {
+    while (h->streams[STAGE_QUEUED].first != NULL && large_answer_fits(h)) {
         run(h->streams[STAGE_QUEUED].first);
     }
 }
@@ -252,7 +262,11 @@ static int body_cb(nghttp2_session *nghttp2, uint8_t flags, int32_t id, const ui
     struct http2_stream *s = http2_stream_find(session, id);
     (void)nghttp2;
     (void)flags;
-    if (s == NULL || s->stage != STAGE_BODY) {
+    if (s == NULL) {
+        return 0;
+    }
+    http2_credit_content(session, size); /* the body of a refused request is no flood either */
+    if (s->stage != STAGE_BODY) {
         return 0;
     }
     struct http_request *r = &s->exchange->request;
@@ -262,7 +276,6 @@ static int body_cb(nghttp2_session *nghttp2, uint8_t flags, int32_t id, const ui
     }
     http_request_append_body(r, (const char *)data, size);
     budget_keep(s->exchange, budget_exchange_size(s->exchange));
-    http2_credit_content(session, size);
     return 0;
 }
 

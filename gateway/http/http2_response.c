@@ -184,6 +184,7 @@ void http2_response_submit_answered(struct http2 *h)
     struct http2_stream *s;
     while ((s = h->streams[STAGE_ANSWERED].first) != NULL) {
         struct http_exchange *x = s->exchange;
+        CHECK(x != NULL);
         struct str body = {x->body.data, (uint32_t)x->body.size};
         s->events.owner = x->stream;
         x->stream = NULL;

@@ -85,9 +85,8 @@ void http2_free(struct http2 *h, void *memory);
 
 /* Returns false if the client has overdrawn its credits, which fails the session. */
 bool http2_spend(struct http2 *h, size_t credits);
-/* The connection has carried so many bytes of bodies that were wanted. */
+/* The connection has carried so many bytes of bodies. */
 void http2_credit_content(struct http2 *h, size_t size);
-void http2_credit_response(struct http2 *h);
 
 struct http2_stream *http2_stream_create(struct http2 *h, int32_t id);
 /* NULL: the stream is closed, or was refused. */
@@ -116,7 +115,5 @@ void http2_response_set_callbacks(nghttp2_session_callbacks *callbacks);
 /* Hands a response to nghttp2. head is in the syntax of HTTP/1.1, and the first part of the body may
  * follow it. Both are copied. */
 void http2_response_submit(struct http2_stream *s, struct str head, struct str body);
-/* Submits the responses of STAGE_ANSWERED, and releases their exchanges. */
-void http2_response_submit_answered(struct http2 *h);
 
 #endif

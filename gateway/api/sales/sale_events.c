@@ -61,6 +61,7 @@ struct sale_events {
     struct gateway *gateway;
     struct channel channels[CHANNELS_MAX];
     uint64_t listeners;
+    uint64_t places_taken; /* by listeners, and by exchanges that become some */
     struct tally clients; /* listeners of each */
     uv_timer_t timer;
     uv_idle_t idle; /* active while some channel has a cursor */
@@ -285,7 +286,7 @@ static void answer(struct exchange *x)
 static bool has_room(const struct sale_events *e, uint64_t client)
 {
     uint64_t places = e->gateway->http.limits.connections_max / 2;
-    uint64_t free = places > e->listeners ? places - e->listeners : 0;
+    uint64_t free = places > e->places_taken ? places - e->places_taken : 0;
     return tally_count(&e->clients, client) < free;
 }
 
@@ -318,6 +319,7 @@ void sales_events(struct exchange *x)
     l->channel = ch;
     l->client = client;
     tally_add(&e->clients, client);
+    e->places_taken++;
     ch->references++;
     x->http.stream = l;
     x->shown_index = client_shown_index(x->gateway->client);
@@ -328,6 +330,7 @@ void sale_events_abandon(void *listener)
 {
     struct sale_listener *l = listener;
     tally_remove(&l->channel->owner->clients, l->client);
+    l->channel->owner->places_taken--;
     l->channel->references--;
     free_if_unused(l->channel);
     free(l);

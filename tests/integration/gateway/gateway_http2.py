@@ -3,17 +3,19 @@
     gateway_http2.py GATEWAY NODE [NAME …]        only the tests with these names
 """
 import contextlib
+import itertools
 import json
 import pathlib
 import signal
 import ssl
 import struct
+import time
 
 import h2.settings
 import hpack
 
 import harness  # noqa: F401
-from clients.metrics import metric
+from clients.metrics import metric, metrics
 from clusters.gateway import run_gateway_tests
 from clusters.signals import frozen
 from http2_client import Http2
@@ -92,9 +94,11 @@ def test_a_slow_response_does_not_delay_the_others(stage):
 
 
 def test_large_responses_stay_whole(stage):
+    """Together they exceed the budget, so they must wait for the client's windows."""
+    stage.restart("--buffers-max", "8MiB")
     document = stage.expect(200, "GET", "/openapi.json").body
     with connect(stage) as client:
-        numbers = [client.start("GET", "/openapi.json") for _ in range(30)]
+        numbers = [client.start("GET", "/openapi.json") for _ in range(64)]
         assert client.answer(start_order(stage, client, "beside")).status == 201
         assert all(client.answer(number).body == document for number in numbers)
     wait("the budget is empty", lambda: metric(stage, "holdfast_http_buffered_bytes") == 0)
@@ -103,7 +107,7 @@ def test_large_responses_stay_whole(stage):
 def test_a_busy_client_is_not_taken_for_a_flood(stage):
     """It cancels every third request, as a browser's or a proxy's connection may."""
     with connect(stage) as client:
-        for _ in range(150):
+        for _ in range(600):
             numbers = [client.begin("GET", "/livez") for _ in range(9)]
             for number in numbers[:3]:
                 client.session.reset_stream(number, CANCEL)
@@ -188,6 +192,48 @@ def test_streams_count_against_the_share_of_their_client(stage):
         assert other.answer(start_order(stage, other, "modest")).status == 201
 
 
+def test_unread_refusals_hold_no_slots(stage):
+    stage.restart("--write-timeout", "10m")
+    refused = 'holdfast_http_requests_total{route="none",code="404"}'
+    with connect(stage, "127.0.0.2") as greedy:
+        greedy.session.update_settings({h2.settings.SettingCodes.INITIAL_WINDOW_SIZE: 1 << 30})
+        greedy.session.increment_flow_control_window(1 << 30)
+        for _ in range(50):  # more than the kernel buffers
+            greedy.begin("GET", "/openapi.json")
+        greedy.flush()
+        wait("the socket is full", lambda: metric(stage, "holdfast_http_buffered_bytes") > 0)
+        first = greedy.session.get_next_available_stream_id()
+        unknown = LIVE.replace(b"livez", b"other")
+        greedy.socket.sendall(b"".join(frame(HEADERS, END_STREAM | END_HEADERS, first + 2 * n, unknown) for n in range(50)))
+        wait("they are refused", lambda: metrics(stage).get(refused) == 50)
+        wait("their slots are free", lambda: in_flight(stage) < 50)
+
+
+def test_a_burst_of_event_streams_gets_only_its_share(stage):
+    stage.restart("--connections-max", "120")
+    with connect(stage) as client:
+        numbers = [client.begin("GET", "/v1/sales/S/events", [("accept", "text/event-stream")]) for _ in range(80)]
+        client.flush()
+        while not all(client.streams[number].fields for number in numbers):
+            client.receive()
+        assert metric(stage, "holdfast_sale_listeners") == 30
+
+
+def test_long_polls_do_not_delay_a_list(stage):
+    stage.restart("--wait", "30s")
+    fields = stage.authorization("backend").items()
+    with connect(stage) as client:
+        polls = [client.start("GET", "/v1/skus/A?min_index=99999999", fields) for _ in range(80)]
+        assert client.answer(client.start("GET", "/v1/skus", fields)).status == 200
+        assert not any(client.streams[number].fields for number in polls)
+
+
+def test_the_bodies_of_refused_requests_are_no_flood(stage):
+    with connect(stage) as client:
+        for _ in range(50):
+            assert client.answer(client.start("POST", "/v1/orders/batch", [JSON], bytes(900_000))).status == 401
+
+
 def test_timeouts(stage):
     stage.restart("--head-timeout", "1s", "--body-timeout", "1s", "--write-timeout", "1s", "--idle-timeout", "3s")
     with connect(stage) as idle, connect(stage) as half_head, connect(stage) as half_body, connect(stage) as no_window:
@@ -239,13 +285,13 @@ def test_unread_responses_count_against_the_budget(stage):
     stage.restart("--buffers-max", "8MiB", "--write-timeout", "10m")
     with contextlib.ExitStack() as stack:
         other = stack.enter_context(connect(stage, "127.0.0.3"))
-        for _ in range(8):
+        for _ in range(24):
             client = stack.enter_context(connect(stage, "127.0.0.2"))
             close_windows(client)
             for _ in range(60):
                 client.begin("GET", "/openapi.json")
             client.flush()
-        wait("clients that do not read are cut off", lambda: closed(stage, "buffers") >= 7)
+        wait("clients that do not read are cut off", lambda: closed(stage, "buffers") >= 16)
         assert metric(stage, "holdfast_http_buffered_bytes") <= 8 << 20
         assert other.answer(start_order(stage, other, "reader")).status == 201
 
@@ -264,6 +310,23 @@ def test_a_stop_answers_the_streams_that_have_begun(stage):
     assert [answers[number]["status"] for number in orders] == ["pending_payment"] * 5
     assert [payload for kind, _, payload in frames if kind == GOAWAY][-1] == struct.pack(">II", orders[-1], NO_ERROR)
     assert stage.gateway.child.wait(30) == 0
+
+
+def test_cancelled_streams_do_not_hold_up_a_stop(stage):
+    stage.restart("--drain-timeout", "10m")
+    with connect(stage) as client:
+        numbers = itertools.count()
+
+        def cancel_one():
+            with contextlib.suppress(OSError):
+                client.socket.sendall(FLOODS["resets"](next(numbers)))
+            time.sleep(0.3)  # too slow for a flood
+            return not stage.gateway.running()
+
+        cancel_one()
+        stage.gateway.child.send_signal(signal.SIGTERM)
+        wait("the gateway stops", cancel_one)
+    assert stage.gateway.child.wait() == 0
 
 
 def test_a_reload_changes_only_new_connections(stage):
