@@ -17,8 +17,6 @@ export interface Job {
     data: unknown
     /** Since when every run has failed. */
     failingSince: Date | null
-    /** Since when the job has been waiting to run. */
-    dueAt: Date
     /** It rejects queries once the job's lock is lost. */
     db: Queryable
 }
@@ -28,7 +26,6 @@ interface Row {
     /** False if another instance is running the job. */
     held: boolean
     data: unknown
-    due_at: Date
     requests: number
     failures: number
     failing_since: Date | null
@@ -59,7 +56,7 @@ const lockOf = (key: string) => `hashtextextended('checkout job ' || $1 || ' ' |
 /** FOR UPDATE yields the newest version of a row, and skips one whose FINISH has freed the lock but not yet committed. */
 const CLAIM = `
     WITH due AS MATERIALIZED (
-        SELECT key, data, due_at, requests, failures, failing_since FROM checkout.jobs
+        SELECT key, data, requests, failures, failing_since FROM checkout.jobs
         WHERE queue = $1 AND due_at <= now() AND key <> ALL($2) ORDER BY priority, due_at LIMIT $3 FOR UPDATE SKIP LOCKED)
     SELECT *, pg_try_advisory_lock(${lockOf("key")}) AS held FROM due`
 /** A request that came during the run may concern something that the handler had already read. */
@@ -138,7 +135,7 @@ class Worker {
         let next: Date | undefined
         let failure: string | undefined
         try {
-            next = await this.handler({ key, data, dueAt: row.due_at, failingSince: row.failing_since, db: holder.db })
+            next = await this.handler({ key, data, failingSince: row.failing_since, db: holder.db })
         } catch (error) {
             if (error instanceof PutBack) {
                 this.pauseFor(error.pauseMs)

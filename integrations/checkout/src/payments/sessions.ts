@@ -3,6 +3,7 @@ import type { Schemas } from "@holdfast/client"
 import type Stripe from "stripe"
 import type { Queryable } from "../database.js"
 import type { Service } from "../service.js"
+import { keysOf } from "../staff/addresses.js"
 
 export interface Extra {
     label: string
@@ -137,9 +138,10 @@ export async function reconcileSoon(service: Service, column: "id" | "order_id" 
 
 /** Stores nothing for a buyer who has been erased. */
 export async function storeAddress(db: Queryable, row: SessionRow, address: Address): Promise<void> {
-    await db.query(`INSERT INTO checkout.addresses (session_id, user_id, address)
-                    SELECT $1, user_id, $3 FROM checkout.buyers WHERE user_id = $2 ON CONFLICT DO NOTHING`,
-    [row.id, row.user_id, JSON.stringify(address, (_, value: unknown) =>
+    const { name_key, place_key } = keysOf(address)
+    await db.query(`INSERT INTO checkout.addresses (session_id, user_id, name_key, place_key, address)
+                    SELECT $1, user_id, $3, $4, $5 FROM checkout.buyers WHERE user_id = $2 ON CONFLICT DO NOTHING`,
+    [row.id, row.user_id, name_key, place_key, JSON.stringify(address, (_, value: unknown) =>
         typeof value === "string" ? value.replace(/[\p{Cc}\p{Cs}]/gu, " ") : value)])
 }
 

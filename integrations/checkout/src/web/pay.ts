@@ -21,7 +21,7 @@ type Order = Schemas["Order"]
 const LINGER_AHEAD_MAX = 16
 const LINGER_MS = 3000
 const LINGER_POLL_MS = 50
-const CONFIRM_TIMEOUT_MS = 5000
+const CONFIRM_TIMEOUT_MS = 10_000
 const REFRESH_MIN_S = 2
 const REFRESH_MAX_S = 10
 
@@ -63,8 +63,8 @@ async function existingTarget(service: Service, order: Order, confirm: boolean):
     const row = rows.at(-1)
     if (row?.state !== "open" || !row.url || !hasTermsOf(row, order)) return undefined
     if (!confirm) return row.url
-    const session = await service.stripe.checkout.sessions
-        .retrieve(row.id, {}, { timeout: CONFIRM_TIMEOUT_MS, maxNetworkRetries: 0 }).catch(() => undefined)
+    const reading = service.stripe.checkout.sessions.retrieve(row.id).catch(() => undefined)
+    const session = await Promise.race([reading, sleep(CONFIRM_TIMEOUT_MS, undefined)])
     if (!session || session.status === "open") return row.url
     await sessionChanged(service, session)
     return session.status === "complete" ? paying : undefined
