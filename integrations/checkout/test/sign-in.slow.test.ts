@@ -1,4 +1,4 @@
-// Sign-ins of a crowd: their CPU time, and their wait behind a mail provider's limit. The figures are printed, not asserted.
+// Sign-ins of a crowd: their CPU time, and their wait behind a mail provider's limit. Times are printed, not asserted.
 import assert from "node:assert/strict"
 import { readFileSync } from "node:fs"
 import { after, test } from "node:test"
@@ -54,9 +54,11 @@ test("1,000 sign-ins at 10 mails a second are served oldest first, with few refu
     mail.throttle = { perSecond: 10 }
     const asked: Awaited<ReturnType<typeof ask>>[] = []
     while (asked.length < 1000) asked.push(await ask())
+    const lastAsked = performance.now(), secondsSince = (time: number) => Math.round((performance.now() - time) / 1000)
     for (const { email } of asked) await mail.waitFor(email, "sign-in")
     const overtaken = Math.max(...mail.inbox.slice(earlier).map(({ to }, at) => at - asked.findIndex(one => one.email === to[0])))
-    context.diagnostic(`${Math.round((performance.now() - start) / 1000)} s, ${mail.throttled} refused attempts, overtaken by `
-        + `at most ${overtaken}; the last page said: ${/about \d+ \w+/.exec(asked.at(-1)?.page ?? "")?.[0]}`)
+    context.diagnostic(`${secondsSince(start)} s, ${mail.throttled} refused attempts, overtaken by at most ${overtaken}`)
+    const forecast = /about \d+ \w+/.exec(asked.at(-1)?.page ?? "")?.[0]
+    context.diagnostic(`the last buyer was told "${forecast}" and waited ${secondsSince(lastAsked)} s`)
     assert.ok(mail.throttled < 400 && overtaken < 100)
 })
