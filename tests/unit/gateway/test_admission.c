@@ -69,7 +69,9 @@ static void test_limit_as_text(void **state)
     l = parsed("address any 90/m");
     assert_int_equal(l.rate.interval_ns, 60 * SECOND_NS / 90);
     assert_int_equal(l.rate.burst, 1);
-    assert_int_equal(l.classes, 1u << CLASS_ORDERS | 1u << CLASS_READS | 1u << CLASS_WAITS);
+    const unsigned any = 1u << CLASS_ORDERS | 1u << CLASS_READS | 1u << CLASS_WAITS;
+    assert_int_equal(l.classes, any | 1u << CLASS_FORWARD);
+    assert_int_equal(parsed("all any 90/m").classes, any);
     assert_int_equal(parsed("all reads 50/s").rate.burst, 50);
 
     static const struct {
