@@ -230,6 +230,7 @@ test("a payment at Stripe is recorded while holdfast is away, and its order ship
     await buyer.payAtStripe(intent)
     network.away = false
     await synchronized(buyer.id)
+    await buyer.payAtStripe(intent) // Stripe can repeat its event
     await ship(buyer)
     assert.deepEqual([(await buyer.inHoldfast()).status, intent.refunds], ["paid", []])
 })

@@ -46,7 +46,6 @@ export async function startStripe(): Promise<http.Server> {
     await once(server.listen(0, "127.0.0.1"), "listening")
     const address = { protocol: "http", host: "127.0.0.1", port: (server.address() as AddressInfo).port }
     // The plug-in has no option for Stripe's address, so each of its clients is redirected before its first request.
-    // eslint-disable-next-line @typescript-eslint/unbound-method -- it is called with `this` below
     const { getStripeClient } = StripeService.prototype
     StripeService.prototype.getStripeClient = async function (ctx, order) {
         const client = await getStripeClient.call(this, ctx, order)
