@@ -11,11 +11,12 @@ import { promisify } from "node:util"
 import { parse } from "csv-parse/sync"
 import type { Browser, Page } from "playwright-core"
 import { AXE, axeFindings, launch, newPage } from "./support/browser.js"
-import { Shop, until } from "./support/index.js"
+import { type Settings, Shop, until } from "./support/index.js"
+import { assertAddsUp, ROLES, TEAM } from "./support/staff.js"
+import { workbook } from "./support/workbook.js"
 
 const INTEGRATIONS = fileURLToPath(new URL("../../..", import.meta.url))
 const { SCREENSHOTS } = process.env
-const STORE = "lager@shop.example"
 const SCREENS = { phone: { width: 360, height: 640 }, desktop: { width: 1280, height: 720 } }
 const ADDRESS = { name: "Zoë O'Neill", line1: "Gäßchen 7, Hof", postal_code: "01067", city: "Dresden" }
 
@@ -34,17 +35,27 @@ async function install(cwd: string, name: string, ...options: string[]): Promise
     await run(cwd, "npm", "install", "--offline", "--cache", `${dir}/cache`, "--no-audit", ...options, path.join(dir, tarball))
 }
 
+/** As in a new installation, the service shares the sale page's origin. The gateway's port is known only once it runs. */
+async function serveThroughGateway(config: Settings): Promise<void> {
+    const { cluster } = shop, own = new URL(shop.url), url = `${cluster.url}/shop`, file = `${cluster.dir}/gateway.ini`
+    writeFileSync(file, `${readFileSync(file, "utf8").replaceAll(shop.url, url)}\nforward = /shop/ ${own.origin}\n`)
+    await cluster.kill("gateway")
+    await cluster.revive()
+    Object.assign(shop, { url })
+    shop.stripe.webhooks.url = `${url}/events/stripe`
+    shop.configure({ ...config, listen: own.host, trusted_proxies: ["127.0.0.1"] })
+    await shop.service.start()
+}
+
 before(async () => {
     await run(dir, path.join(INTEGRATIONS, "pack"))
     await install(dir, "checkout", "--global", "--prefix", `${dir}/local`)
-    shop = await Shop.start({
-        program: `${dir}/local/bin/holdfast-checkout`,
-        config: {
-            stripe: {
-                countries: ["AT", "DE"],
-                delivery: [{ label: "Standard", amounts: { EUR: 490 } }, { label: "Express", amounts: { EUR: 1290 } }],
-            },
-            warehouse: { addresses: [STORE] },
+    shop = await Shop.start({ program: `${dir}/local/bin/holdfast-checkout`, serve: false })
+    await serveThroughGateway({
+        ...ROLES,
+        stripe: {
+            countries: ["AT", "DE"],
+            delivery: [{ label: "Standard", amounts: { EUR: 490 } }, { label: "Express", amounts: { EUR: 1290 } }],
         },
     })
     sale = await shop.createSale({ buyer_exchange_until: new Date(Date.now() + 86_400_000).toISOString() })
@@ -66,34 +77,35 @@ async function mailedLink(address: string, skip = 0): Promise<string> {
 
 /** The sale page ignores a press that comes just after its button has changed. */
 async function pressUntilGone(page: Page, name: string | RegExp): Promise<void> {
-    const button = page.getByRole("button", { name, exact: true }), { origin } = new URL(page.url())
+    const button = page.getByRole("button", { name, exact: true })
     await button.waitFor()
     await until(`an effect of "${String(name)}"`, async () => {
         await button.click({ timeout: 1000 }).catch(() => undefined)
-        return new URL(page.url()).origin !== origin
+        return !page.url().startsWith(`${shop.cluster.url}/s/`)
     })
 }
 
 /** Checks the page that is shown on both screens and in both colour schemes. */
 async function inspect(page: Page, name: string, heading: string | RegExp): Promise<void> {
-    await page.getByRole("heading", { name: heading }).waitFor()
+    await page.getByRole("heading", { name: heading, level: 1 }).waitFor()
     for (const [screen, size] of Object.entries(SCREENS)) {
         for (const colorScheme of ["light", "dark"] as const) {
             const view = `${name}-${screen}-${colorScheme}`
             await page.setViewportSize(size)
             await page.emulateMedia({ colorScheme })
-            if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${view}.png`, caret: "initial" })
+            if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${view}.png`, caret: "initial", fullPage: true })
             assert.ok(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), `${view} is too wide`)
-            if (AXE) assert.deepEqual(await axeFindings(page, AXE), [], view)
+            assert.deepEqual(await axeFindings(page, AXE), [], view)
         }
     }
 }
 
 async function signIn(page: Page, address: string): Promise<void> {
+    const earlier = shop.mail.to(address, "sign-in").length
     await page.getByLabel("Email address").fill(address)
     await page.getByRole("button", { name: "Send the link" }).click()
     await page.getByRole("heading", { name: "Check your email" }).waitFor()
-    await page.goto(await mailedLink(address))
+    await page.goto(await mailedLink(address, earlier))
     await page.getByRole("button", { name: `Continue as ${address}` }).click()
 }
 
@@ -133,21 +145,112 @@ test("from a shared link to the warehouse list", async () => {
 
     const staff = await newPage(browser, complaints, { locale: "en-GB", viewport: SCREENS.desktop })
     await staff.goto(`${shop.url}/warehouse`)
-    await signIn(staff, STORE)
+    await signIn(staff, TEAM.warehouse)
     const link = staff.getByRole("link", { name: "Halden Runner" })
     const [download] = await Promise.all([staff.waitForEvent("download"), link.click()])
     assert.equal(download.suggestedFilename(), `${sale}.csv`)
     assert.deepEqual(parse(readFileSync(await download.path()), { bom: true, columns: true }), [{
         order_id: (await shop.getOrder(paid!.order_id)).replaced_by, paid_with: paid!.order_id, replaces: paid!.order_id,
         sku: `${sale}-43`, title: "Runner, size 43", quantity: "1", ...ADDRESS, line2: "", state: "", country: "DE", email,
-        delivery: "Express", hold: "",
+        delivery: "Express", hold: "", buyers_at_address: "", shipped_at: "", carrier: "", tracking: "",
     }])
     await shop.assertBalanced()
-    assert.deepEqual(shop.mail.to(email).map(mail => mail.kind), ["sign-in", "receipt"])
+    assert.deepEqual(shop.mail.to(email).map(mail => mail.kind), ["sign-in", "receipt", "exchanged"])
     assert.deepEqual(complaints, [])
 })
 
-test("the service's pages in German, on a phone and a desktop, light and dark", async t => {
+async function staffPage(address: string, complaints: string[]): Promise<Page> {
+    const page = await newPage(browser, complaints, { locale: "en-GB", viewport: SCREENS.phone })
+    await page.goto(`${shop.url}/staff`)
+    await signIn(page, address)
+    await page.getByRole("heading", { name: "Orders" }).waitFor()
+    return page
+}
+
+async function downloadRows(page: Page, name: string): Promise<Record<string, string>[]> {
+    const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name }).click()])
+    return parse<Record<string, string>>(readFileSync(await download.path()), { bom: true, columns: true })
+}
+
+test("the day after: support corrects and refunds, the warehouse ships, and accounting agrees with the audit", async () => {
+    const complaints: string[] = []
+    const { order, email, checkout } = await shop.buy(sale, { 42: 2 }, { ...ADDRESS, name: "Jörg Müller", country: "DE" })
+    checkout.paymentMade().refund(1000)
+    await shop.idle()
+
+    const support = await staffPage(TEAM.support, complaints)
+    await support.getByRole("searchbox").fill("mueller")
+    await support.getByRole("button", { name: "Search" }).click()
+    await inspect(support, "staff-search", "Search")
+    await support.getByRole("link", { name: order }).click()
+    for (const summary of ["Correct the address", "Refund a part", "Refund everything"]) await support.getByText(summary).click()
+    await inspect(support, "staff-forms", order)
+    await support.getByLabel("Address", { exact: true }).fill("Elbufer 12")
+    await support.getByRole("button", { name: "Save the address" }).click()
+    await support.getByText("The address was saved.").waitFor()
+    await support.getByRole("button", { name: "Release the hold" }).click()
+    await support.getByText("The hold was released.").waitFor()
+    await support.getByText("Refund a part").click()
+    await support.getByLabel("Units of").fill("1")
+    await support.getByRole("button", { name: "Refund this part" }).dblclick()
+    await support.getByText("The refund was recorded.").waitFor()
+    await inspect(support, "staff-order", order)
+    await shop.idle()
+
+    const warehouse = await staffPage(TEAM.warehouse, complaints)
+    const row = (await downloadRows(warehouse, "Halden Runner")).find(row => row.order_id === order)
+    assert.deepEqual([row?.line1, row?.quantity, row?.hold], ["Elbufer 12", "1", ""])
+    writeFileSync(`${dir}/parcels.xlsx`,
+        workbook([["Order", "Carrier", "Tracking number"], [order, "DHL", "00340434161094042557"], ["4711", "DHL", "JD0001"]]))
+    await warehouse.getByLabel("Tracking list").setInputFiles(`${dir}/parcels.xlsx`)
+    await warehouse.getByRole("button", { name: "Upload", exact: true }).click()
+    await warehouse.getByText("Row 3: \"4711\" is not an order ID.").waitFor()
+    await inspect(warehouse, "staff-upload", "Tracking list")
+    assert.match((await shop.mail.waitFor(email, "shipped")).text, /00340434161094042557/)
+    await warehouse.goto(`${shop.url}/staff/orders/${order}`)
+    await inspect(warehouse, "staff-shipped", order)
+
+    const accounting = await staffPage(TEAM.accounting, complaints), rows = await downloadRows(accounting, "All sales")
+    assert.equal(rows.find(row => row.order_id === order)?.returned, "130.00")
+    await assertAddsUp(shop, rows)
+    await shop.assertBalanced()
+    await accounting.getByRole("button", { name: "Sign out" }).click()
+    await accounting.getByLabel("Email address").waitFor()
+    assert.deepEqual(complaints, [])
+})
+
+test("a script in the same origin can neither read the staff page nor act through it", async () => {
+    const { order } = await shop.buy(sale), target = `${shop.url}/staff/orders/${order}`
+    const page = await staffPage(TEAM.support, [])
+    /** Whether the script gets at the document of a window that it has opened. */
+    const canRead = async (url: string, heading: string) => {
+        const [opened] = await Promise.all([page.context().waitForEvent("page"), page.evaluate(`void (other = open("${url}"))`)])
+        await opened.getByRole("heading", { name: heading }).first().waitFor()
+        const readable = await page.evaluate("try { other.document.querySelector('h1') !== null } catch { false }")
+        await opened.close()
+        return readable
+    }
+    await page.goto(`${shop.url}/sign-in?sale=${sale}`) // where a captcha runs
+    assert.equal(await canRead(page.url(), "Sign in"), true)
+    assert.equal(await canRead(target, order), false)
+    await page.goto(`${shop.cluster.url}/s/${sale}`)
+    assert.equal(await canRead(target, order), false)
+    assert.equal(await page.evaluate(`fetch("${target}", { cache: "force-cache" }).then(response => response.status)`), 403)
+
+    // The protection does not depend on the other page's Content Security Policy.
+    await page.route(`${shop.cluster.url}/plain`, route => route.fulfill({
+        contentType: "text/html", headers: { "Cross-Origin-Opener-Policy": "same-origin" },
+        body: `<iframe src="${target}"></iframe>
+            <form method="post" action="${target}"><button name="action" value="receipt">Send</button></form>`,
+    }))
+    await page.goto(`${shop.cluster.url}/plain`)
+    assert.match(await page.evaluate("frames[0].document.body.textContent"), /^Open this address in a tab/)
+    assert.equal(await canRead(target, order), false)
+    await page.getByRole("button").click()
+    await page.getByText("The form has expired.").waitFor()
+})
+
+test("the service's pages in German, on a phone and a desktop, light and dark", async () => {
     const complaints: string[] = [], page = await newPage(browser, complaints, { locale: "de-DE" })
     const ask = async (address: string) => {
         await page.getByLabel("E-Mail-Adresse").fill(address)
@@ -161,23 +264,22 @@ test("the service's pages in German, on a phone and a desktop, light and dark", 
     await page.goto(await mailedLink(email))
     await inspect(page, "link", "Anmelden")
     await page.getByRole("button").click()
-    await page.waitForURL(`${shop.cluster.url}/**`)
+    await page.waitForURL(`${shop.cluster.url}/s/**`)
     await page.goto(await mailedLink(email))
     await inspect(page, "used", "Anmelden")
 
     await page.goto(`${shop.url}/warehouse`)
-    await inspect(page, "warehouse-form", "Lagerlisten")
-    const earlier = shop.mail.to(STORE).length
-    await ask(STORE)
-    await page.goto(await mailedLink(STORE, earlier))
+    await inspect(page, "warehouse-form", "Team-Seite")
+    const earlier = shop.mail.to(TEAM.warehouse).length
+    await ask(TEAM.warehouse)
+    await page.goto(await mailedLink(TEAM.warehouse, earlier))
     await page.getByRole("button").click()
-    await page.waitForURL(`${shop.url}/warehouse`)
-    await inspect(page, "warehouse", "Lagerlisten")
+    await page.waitForURL(`${shop.url}/staff`)
+    await inspect(page, "warehouse", "Orders")
     await page.goto(`${shop.url}/pay?order=old`)
     await inspect(page, "pay-ended", "Zahlungslink")
     // Chromium logs the status of the two pages that refuse.
     assert.deepEqual(complaints.map(complaint => /status of (\d+)/.exec(complaint)?.[1] ?? complaint), ["410", "400"])
-    if (!AXE) t.skip("axe-core is not there; tools/setup installs it")
 })
 
 test("a program with the client library compiles and places an order", async () => {

@@ -4,7 +4,7 @@ import { after, describe, test } from "node:test"
 import { stringify } from "csv-stringify/sync"
 import pg from "pg"
 import { type Choices, type Purchase, Shop, until } from "./support/index.js"
-import { beforeExpiry, cancel, recordRefund } from "./support/purchases.js"
+import { beforeExpiry, cancel, nearDeadline, recordRefund, untilLate } from "./support/purchases.js"
 import { assertAddsUp, ROLES, StaffMember, TEAM } from "./support/staff.js"
 
 const shop = await Shop.start({
@@ -40,7 +40,7 @@ async function refundsOf({ checkout }: Purchase): Promise<number[]> {
 }
 
 test("in data format 5, an order is shipped only if its buyer cannot exchange it", async t => {
-    t.after(() => shop.cluster.ctl("cluster", "format", "raise", "--yes"))
+    t.after(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes"))
     const [open, final] = await Promise.all([buy(await shop.createSale(EXCHANGES)), buy(await shop.createSale())])
     assert.match((await warehouse.act(open.order, "ship")).text, /The buyer can exchange this order until.*Not shipped/)
     assert.match((await warehouse.act(final.order, "ship")).text, /Shipped on/)
@@ -115,7 +115,7 @@ describe("the staff page", { concurrency: true }, () => {
     })
 
     test("support enters the address of a free order and of one that was handed over, and erasure removes it", async () => {
-        const sale = await shop.createSale({ prices: { 42: 12_000, 43: 0 } }), { order } = await buy(sale)
+        const sale = await shop.createSale({ prices: { 42: 12_000, 43: 0 }, orders_per_user_max: 2 }), { order } = await buy(sale)
         const friend = await shop.signIn(sale), free = await shop.order(friend, { 43: 1 })
         const given = (await shop.admin.call("exchangeOrder", { path: { order }, body: { user_id: friend.userId } })).order_id
         const file = `order_id,tracking\n${free},QUINCE1\n${given},QUINCE2`
@@ -126,8 +126,8 @@ describe("the staff page", { concurrency: true }, () => {
         assert.deepEqual(await list(sale, "name", "email", "hold"), Array(2).fill(["Quincey", friend.email, ""]))
         assert.match((await warehouse.upload(file)).text, /Marked as shipped 2/)
         assert.match((await shop.mail.waitFor(friend.email, "shipped", 1)).text, /Quince Way 1/)
-        const { stdout } = await shop.service.run("show", friend.email)
-        assert.ok(stdout.includes("Quince Way") && stdout.includes("QUINCE2"), stdout)
+        const { stdout, stderr } = await shop.service.run("show", friend.email)
+        assert.ok(stdout.includes("Quince Way") && stdout.includes("QUINCE2"), stdout + stderr)
 
         assert.equal((await shop.service.run("erase", friend.email, "--yes")).status, 0)
         assert.match((await warehouse.upload(file)).text, /Shipped before 2/)
@@ -248,19 +248,22 @@ test("an exchange that comes after the service has read the order keeps it from 
 test("the accounting file adds up to the audit, with late, rejected and unmatched payments", async () => {
     const sale = await shop.createSale({ currency: "JPY" }), paid = await buy(sale)
     await support.act(paid.order, "refund-part", { amount: "300" })
-    const late = await shop.reachCheckout(sale), changed = await shop.reachCheckout(sale)
-    const payments = [late, changed].map(purchase => beforeExpiry(shop, purchase, () => void purchase.checkout.pay()))
-    await cancel(shop, late.order)
-    await shop.admin.call("patchOrder", { path: { order: changed.order }, body: { extras: [{ label: "Box", amount: 100 }] } })
-    await Promise.all(payments)
+    const cancelled = await shop.reachCheckout(sale)
+    await Promise.all([beforeExpiry(shop, cancelled, () => void cancelled.checkout.pay()), cancel(shop, cancelled.order)])
+    const late = await nearDeadline(shop, { late_payment: "refund" })
+    await beforeExpiry(shop, late, async () => {
+        await untilLate(shop, late.order, late.payBy)
+        late.checkout.pay()
+    })
     await paid.buyer.holdfast.reportPayment(
         { type: "payment.succeeded", payment_id: "stray", order_id: "1ZZZZZZZZZZ00", amount: 777, currency: "EUR" },
         shop.cluster.secret("payment-webhook"))
     await shop.idle()
-    const rows = await accounting.download(`/staff/accounting.csv?sale=${sale}`)
+    const rows = [...await accounting.download(`/staff/accounting.csv?sale=${sale}`),
+        ...await accounting.download(`/staff/accounting.csv?sale=${late.buyer.sale}`)]
     assert.deepEqual(rows.map(row => [row.order_id, row.payment_id?.slice(0, 3), row.status, row.taken, row.returned, row.net]), [
-        [paid.order, "pi_", "paid", "12500", "300", "12200"], [late.order, "pi_", "refunded", "12500", "12500", "0"],
-        [changed.order, "pi_", "rejected", "12500", "12500", "0"]])
+        [paid.order, "pi_", "paid", "12500", "300", "12200"], [cancelled.order, "pi_", "rejected", "12500", "12500", "0"],
+        [late.order, "pi_", "refunded", "124.90", "124.90", "0.00"]])
     assert.deepEqual([rows[0]!.goods, rows[0]!.delivery, rows[0]!.country], ["12000", "500", "DE"])
     const all = await accounting.download("/staff/accounting.csv")
     await assertAddsUp(shop, all)

@@ -1,8 +1,8 @@
 // Tracking lists as spreadsheets and carriers write them.
 import assert from "node:assert/strict"
 import { test } from "node:test"
-import { zipSync } from "fflate"
 import { readTrackingList } from "../src/staff/tracking-list.js"
+import { workbook } from "./support/workbook.js"
 
 const A = "00000G0008041", B = "0000010008042"
 const PLAIN = `order_id,carrier,tracking\n${A},Österreich,00340434161094042557\n${B},,771234567891\n`
@@ -11,20 +11,6 @@ async function read(file: string | Buffer): Promise<string[]> {
     const { entries, problems } = await readTrackingList(Buffer.from(file))
     return [...entries.flatMap(({ order, parcels }) => parcels.map(parcel => `${order}/${parcel.carrier}/${parcel.tracking}`)),
         ...problems.map(({ row, message }) => `${row}: ${message}`)]
-}
-
-function workbook(rows: (string | number)[][]): Buffer {
-    const xmlns = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
-    const cell = (value: string | number, name: string) => typeof value === "number"
-        ? `<c r="${name}"><v>${value}</v></c>` : `<c r="${name}" t="inlineStr"><is><t>${value}</t></is></c>`
-    const data = rows.map((row, y) => `<row r="${y + 1}">${row.map((value, x) => cell(value, `${"ABC"[x]}${y + 1}`)).join("")}</row>`)
-    return Buffer.from(zipSync({
-        "xl/workbook.xml": Buffer.from(
-            `<workbook xmlns:r="${xmlns}"><sheets><sheet name="List" sheetId="1" r:id="a"/></sheets></workbook>`),
-        "xl/_rels/workbook.xml.rels": Buffer.from(
-            `<Relationships><Relationship Id="a" Type="${xmlns}/worksheet" Target="worksheets/sheet1.xml"/></Relationships>`),
-        "xl/worksheets/sheet1.xml": Buffer.from(`<worksheet><sheetData>${data.join("")}</sheetData></worksheet>`),
-    }))
 }
 
 test("all usual forms of a list give the same parcels", async () => {

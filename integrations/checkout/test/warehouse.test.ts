@@ -98,7 +98,7 @@ describe("the warehouse list", { concurrency: true }, () => {
         const friend = await shop.signIn(sale)
         const given = await shop.admin.call("exchangeOrder", { path: { order: third }, body: { user_id: friend.userId } })
         assert.deepEqual(await list(sale, ...columns),
-            [[given.order_id, order, third, `${sale}-42`, "", "", "handed over to another person: ask for the address"]])
+            [[given.order_id, order, third, `${sale}-42`, "", friend.email, "handed over to another person: ask for the address"]])
     })
 
     test("refunded units leave it, and a refund of money alone changes nothing", async () => {
