@@ -19,6 +19,9 @@ const sale = await shop.createSale({ prices: { 42: 12_000, 43: 12_000, sandal: 9
 /** What Stripe still has of refunds that holdfast shows, because the shop has paid them by other means. */
 let paidOtherwise = 0
 
+/** A status that ends the run of a job. A request that gets 429 or 500 is sent again within the same run. */
+const NOT_RETRIED = 408
+
 type Paid = Purchase & { payment: Payment }
 
 async function buy(sizes?: Record<string, number>, code?: string): Promise<Paid> {
@@ -212,7 +215,7 @@ describe("money that goes back", { concurrency: true }, () => {
             const purchase = await shop.reachCheckout(sale)
             shop.stripe.once("before", "refunds.create", purchase.email, async () => {
                 await shop.admin.call("paymentReturned", { path: { payment: purchase.checkout.paymentMade().id } })
-                return 429 // Stripe's library does not retry this itself
+                return NOT_RETRIED
             })
             await Promise.all([beforeExpiry(shop, purchase, () => purchase.checkout.pay()), cancel(shop, purchase.order)])
             await assertOutcome(shop, purchase, { status: "cancelled", kept: 12_000, mails: [], alerts: 1 })
@@ -226,7 +229,7 @@ describe("money that goes back", { concurrency: true }, () => {
                 const paid = await buy()
                 if (!seen) shop.stripe.once("after", "refunds.create", paid.email, () => {
                     paid.payment.cancelRefund(lastRefund(paid))
-                    return 418 // nothing retries this status with the same key
+                    return NOT_RETRIED
                 })
                 paid.payment.refundsBegin = "requires_action"
                 await refund(paid)
@@ -280,7 +283,7 @@ describe("money that goes back", { concurrency: true }, () => {
             const paid = await buy()
             shop.stripe.once("after", "refunds.create", paid.email, () => {
                 paid.payment.failRefund(lastRefund(paid))
-                return 429
+                return NOT_RETRIED
             })
             await refund(paid, 3000)
             await assertOutcome(shop, paid, { ...FAILED, refunded: 3000, refunds: [3000], mails: mails(0) })
