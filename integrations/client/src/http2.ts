@@ -12,7 +12,7 @@ function toHeaders(fields: IncomingHttpHeaders): Headers {
 export function http2Transport(origin: string): Transport {
     let current: { session: ClientHttp2Session, requests: number } | undefined
 
-    return async ({ url, method, headers, body, signal: callerSignal }, signal): Promise<Reply> => {
+    return async ({ url, method, headers, body }, signal): Promise<Reply> => {
         if (current === undefined || current.session.closed || current.session.destroyed) {
             current = { session: connect(origin).on("error", () => { /* its streams fail too */ }), requests: 0 }
         }
@@ -31,7 +31,7 @@ export function http2Transport(origin: string): Transport {
             }
             return { url, status: Number(fields[":status"]), headers: toHeaders(fields), text: content }
         } catch (error) {
-            if (signal.aborted && !callerSignal?.aborted && current === connection) {
+            if (signal.aborted && current === connection) {
                 current = undefined // The connection may be dead, so the next attempt gets a new one.
             }
             throw error

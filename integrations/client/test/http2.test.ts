@@ -14,10 +14,6 @@ const SHOP = `
     const place = n => shop.placeOrder({ sale_id: "launch", user_id: sku + n, lines: [{ sku, quantity: 1 }] })
         .then(order => order.status, error => error.code ?? error.message)
     const counts = {}
-    if (sku === "A") {
-        const never = { path: { sku }, query: { min_index: 1e9 }, signal: AbortSignal.timeout(1000) }
-        await shop.call("getSku", never).catch(() => {})
-    }
     for (const outcome of await Promise.all(Array.from({ length: 300 }, (_, n) => place(n)))) {
         counts[outcome] = (counts[outcome] ?? 0) + 1
     }
@@ -48,7 +44,7 @@ before(async () => {
 })
 after(() => demo.stop())
 
-test("concurrent orders share one connection, which outlasts a cancelled call but not the process", { timeout: 60_000 }, async () => {
+test("concurrent orders share one connection, which does not keep the process alive", { timeout: 60_000 }, async () => {
     const earlier = await handshakes()
     assert.deepEqual(JSON.parse((await sell("A")).stdout), { pending_payment: 200, SOLD_OUT: 100, reserved: 200 })
     assert.equal(await handshakes(), earlier + 1)
