@@ -11,7 +11,7 @@
  *   credits. One rule thus covers resets, PING, SETTINGS, CONTINUATION, empty frames and whatever
  *   else costs CPU time without reaching a request limit.
  * - Slow streams. They end alone, because the connection may be a proxy's that carries others.
- * - The process ends. The next flush sends a GOAWAY that only asks for no new streams,
+ * - The process ends. A client that has sent a request gets a GOAWAY that only asks for no new streams,
  *   and the final one follows when streams that were on their way have arrived (RFC 9113 §6.8). */
 #include <malloc.h>
 #include <sys/mman.h>
@@ -264,6 +264,11 @@ static void end_slow_streams(struct http2 *h, uint64_t now_ms)
     while ((s = h->streams[STAGE_DONE].first) != NULL && now_ms >= s->deadline_ms) {
         http2_stream_reset(s, NGHTTP2_NO_ERROR);
     }
+    bool has_stopped_reading =
+        h->streams[STAGE_SENDING].first != NULL && now_ms >= h->send_deadline_ms;
+    while (has_stopped_reading && (s = h->streams[STAGE_QUEUED].first) != NULL) {
+        http2_stream_reset(s, NGHTTP2_REFUSED_STREAM);
+    }
     for (s = h->streams[STAGE_SENDING].first; s != NULL; s = next) {
         next = s->next;
         if (is_unread(s, now_ms)) {
@@ -367,7 +372,8 @@ void http2_send(struct http2 *h, struct out *output, size_t size_max)
 {
     h->output = output;
     h->output_size_max = size_max;
-    if (h->connection->server->draining) {
+    if (h->connection->server->draining &&
+        nghttp2_session_get_last_proc_stream_id(h->nghttp2) > 0) {
         announce_end(h);
     }
     http2_response_submit_answered(h);

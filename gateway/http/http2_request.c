@@ -52,7 +52,9 @@ static void wait_in(struct http2_stream *s, enum http2_stage stage)
 
 static bool large_answer_fits(const struct http2 *h)
 {
-    return connection_answers_fit(h->connection) && http2_buffered_size(h) < UNSENT_SIZE_MAX;
+    bool is_backed_up =
+        h->streams[STAGE_SENDING].first != NULL && http2_buffered_size(h) >= UNSENT_SIZE_MAX;
+    return !is_backed_up && connection_answers_fit(h->connection);
 }
 
 static void request_complete(struct http2_stream *s)

@@ -62,7 +62,7 @@ struct sale_events {
     struct channel channels[CHANNELS_MAX];
     uint64_t listeners;
     uint64_t places_taken; /* by listeners, and by exchanges that become some */
-    struct tally clients; /* listeners of each */
+    struct tally clients;  /* listeners of each */
     uv_timer_t timer;
     uv_idle_t idle; /* active while some channel has a cursor */
 };

@@ -23,7 +23,7 @@ from processes import wait
 
 DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE, CONTINUATION = 0, 1, 2, 3, 4, 6, 7, 8, 9
 END_STREAM, END_HEADERS = 1, 4
-NO_ERROR, PROTOCOL_ERROR, CANCEL = 0, 1, 8
+NO_ERROR, PROTOCOL_ERROR, REFUSED_STREAM, CANCEL = 0, 1, 7, 8
 LIVE = b"\x82\x87\x01\x09localhost\x04\x06/livez"  # a header block that leaves the table alone
 JSON = ("content-type", "application/json")
 
@@ -250,6 +250,17 @@ def test_timeouts(stage):
         for client in half_head, idle:
             assert read_to_end(client)[-1][0] == GOAWAY
     assert closed(stage, "http2") == 1 and closed(stage, "idle") >= 1
+
+
+def test_requests_behind_unread_responses_time_out_with_them(stage):
+    stage.restart("--write-timeout", "1s")
+    with connect(stage) as client:
+        close_windows(client)
+        numbers = [client.begin("GET", "/openapi.json") for _ in range(20)]
+        client.flush()
+        while any(client.streams[number].reset is None for number in numbers):
+            client.receive()
+        assert (client.streams[numbers[0]].reset, client.streams[numbers[-1]].reset) == (CANCEL, REFUSED_STREAM)
 
 
 FLOODS = {
