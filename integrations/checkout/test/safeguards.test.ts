@@ -171,7 +171,7 @@ describe("safeguards", () => {
         const download = (hours: number) => shop.fetch(`/warehouse/${sale}.csv`, undefined,
             { cookie: `holdfast_checkout=${seal(service, "cookie", `${userId}:${Date.now() - hours * HOUR_MS}`)}` })
         assert.equal((await download(11)).status, 200)
-        assert.equal(await locationOf(await download(12)), "/warehouse")
+        assert.equal(await locationOf(await download(12)), `${shop.url}/warehouse`)
     })
 
     test("work that keeps failing is reported to the staff, once a day", async () => {

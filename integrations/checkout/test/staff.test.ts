@@ -83,9 +83,9 @@ describe("the staff page", { concurrency: true }, () => {
         await shop.admin.call("patchOrder", { path: { order }, body: { reference: "R-4711" } })
         await warehouse.act(order, "ship", { tracking: "1Z 999 AA1" })
         const [session] = await shop.query("SELECT payment_intent FROM checkout.sessions WHERE order_id = $1", order)
-        for (const text of ["müller", "MUELLER, jorg", "o’weiss", "Jo\u0308rg", "иванов", "李", "J.Mo@Post.example", "j.mo+",
-            "Jörg <j.mo+other@post.example>", ` ${order}\u200b`, order.toLowerCase().replace(/^0+/, "#"), buyer.userId, "R-4711",
-            "1z999aa1", String(session!.payment_intent)]) {
+        for (const text of ["müller", "MUELLER, jorg", "o’weiss", "Jo\u0308rg", "иванов", "李", "J.Mo@Post.example",
+            "j.mo+", "Jörg <j.mo+other@post.example>", ` ${order}\u200b`, order.toLowerCase().replace(/^0+/, "#"),
+            buyer.userId, "R-4711", "1z999aa1", String(session!.payment_intent)]) {
             assert.deepEqual(await support.search(text), [order], text)
         }
         for (const text of ["", "%", "_", "\\", "'", "\0", "..", "jörg schmidt", "x".repeat(200), "7ZZZZZZZZZZZZ"]) {
@@ -203,7 +203,8 @@ describe("the staff page", { concurrency: true }, () => {
         const sale = await shop.createSale(EXCHANGES), good = await buy(sale, {}, { 42: 1, 43: 1 })
         const others = (await Promise.all([1, 2, 3, 4, 5].map(() => buy(sale)))).sort((a, b) => a.order < b.order ? -1 : 1)
         const numbers = ["00340001", "00340001", "AB02", "AB03", "AB04", "AB04", ""]
-        const rows = (await warehouse.download(`/warehouse/${sale}.csv`)).map((row, index) => ({ ...row, tracking: numbers[index] }))
+        const rows = (await warehouse.download(`/warehouse/${sale}.csv`))
+            .map((row, index) => ({ ...row, tracking: numbers[index] }))
         const file = stringify([...rows, { order_id: "1ZZZZZZZZZZ00", tracking: "AB05" }], { header: true, delimiter: ";" })
         const next = await exchange(others[0]!)
         await recordRefund(shop, others[1]!.order)
@@ -223,7 +224,10 @@ describe("the staff page", { concurrency: true }, () => {
         const sale = await shop.createSale()
         const first = await buy(sale, { name: "Rex", line1: "Mühlenstraße 12a" })
         const second = await buy(sale, { name: "R. Ex", line1: "MUEHLEN STR.", line2: "12 A", city: "Cologne" })
-        await Promise.all([buy(sale, { line1: "Mühlenstraße 1/2a" }), buy(await shop.createSale(), { line1: "Mühlenstraße 12a" })])
+        await Promise.all([buy(sale, { line1: "Mühlenstraße 1/2a" }),
+            buy(await shop.createSale(), { line1: "Mühlenstraße 12a" })])
+        // The addresses of earlier releases have no keys.
+        await shop.query("UPDATE checkout.addresses SET name_key = NULL, place_key = NULL WHERE user_id = $1", first.buyer.userId)
         assert.deepEqual((await list(sale, "buyers_at_address")).flat(), ["2", "2", ""])
         const link = /(\/staff\/orders\?[^"]+)">2 buyers in this sale/.exec((await support.order(first.order)).markup)![1]!
         assert.deepEqual((await support.open(link.replace("&#38;", "&"))).orders, [first.order, second.order])

@@ -35,14 +35,15 @@ test("all usual forms of a list give the same parcels", async () => {
 test("a bad row is named, and its order is left out", async () => {
     for (const [cell, message] of Object.entries({
         "3,40434E+17": /Format the column as text/, "7.71235E+11": /as text/, "771.234.567.891": /as text/, "77123.00": /as text/,
-        "340434161094042000": /looks rounded/, "#N/A": /not a tracking number/, "pending": /not a tracking/, "0": /not a tracking/,
-        "AB02;AB03": /more cells/,
+        "340434161094042000": /looks rounded/, "#N/A": /not a tracking number/, "pending": /not a tracking/,
+        "0": /not a tracking/, "AB02;AB03": /more cells/,
     })) {
         const [good, bad, ...rest] = await read(`order;tracking\n${A};AB01\n\n${A};${cell}\n${B};AB09`)
         assert.deepEqual([good, bad?.slice(0, 2), rest], [`${B}//AB09`, "4:", []], cell)
         assert.match(bad!, message)
     }
-    assert.deepEqual(await read("order,tracking\n,AB01\n1001,AB02"), ["2: The order ID is missing.", "3: \"1001\" is not an order ID."])
+    assert.deepEqual(await read("order,tracking\n,AB01\n1001,AB02"),
+        ["2: The order ID is missing.", "3: \"1001\" is not an order ID."])
     assert.match(String(await read(workbook([[], ["order", "tracking"], [], [A, 3.40434161094042e17]]))), /^4: .*as text/)
     assert.match(String(await read(`order,tracking,tracking\n${A},AB01,AB02`)), /^2: Two tracking columns/)
 })

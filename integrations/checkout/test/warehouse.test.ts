@@ -148,7 +148,6 @@ describe("the warehouse list", { concurrency: true }, () => {
         const checkout = await shop.startPayment(buyer)
         checkout.pay({ name: "Zenobia Quillfeather", line1: "Quincestreet 9", city: "Quedlinburg" })
         await shop.idle()
-        await download(sale) // adds the keys for searching
         const traces = async () =>
             [...new Set((await everythingKept()).match(/zenobia|quillfeather|quincestreet|quedlinburg/gi))].sort()
         assert.deepEqual(await traces(), ["Quedlinburg", "Quillfeather", "Quincestreet", "Zenobia", "quillfeather", "zenobia"])

@@ -30,7 +30,7 @@ export function keysOf({ name, line1, line2, postal_code, city, country }: Addre
     return { name_key: fold(name ?? ""), place_key: createHash("sha256").update(place).digest("base64url").slice(0, 22) }
 }
 
-/** Call it before using the keys, because an address can be stored without them. */
+/** Call it before using the keys, because earlier releases stored addresses without them. */
 export async function addMissingKeys(pool: pg.Pool): Promise<void> {
     for (let added = KEYS_PER_BATCH; added === KEYS_PER_BATCH;) {
         added = await serialized(pool, "address keys", async db => {

@@ -66,8 +66,8 @@ async function recipientSection(visit: Visit, details: OrderDetails): Promise<Ht
         address?.state, address?.country]
     const problem = isCurrent(details) && addressProblem(visit.service, details)
     const form = new ActionForm(visit, details, "address")
-    const inputs = ADDRESS_FIELDS.map(name =>
-        form.input(name, ADDRESS_LABELS[name], address?.[name] ?? "", REQUIRED_FIELDS.includes(name) ? html`required` : undefined))
+    const inputs = ADDRESS_FIELDS.map(name => form.input(name, ADDRESS_LABELS[name], address?.[name] ?? "",
+        REQUIRED_FIELDS.includes(name) ? html`required` : undefined))
     const editable = isCurrent(details) && email !== null && !shipped_at
     return section("Recipient", html`
 <p>${lines.flatMap(line => line ? html`<bdi>${line}</bdi><br>` : [])}</p>
@@ -109,7 +109,8 @@ ${form.input("reason", "Reason (optional)")}${form.checkbox("restock", "Put the 
         : part.input(`units${index}`, `Units of ${articleName(sale, sku)}`, "0",
             html`type="number" min="0" max="${String(quantity - refunded)}"`))
     const amount = part.input("amount", html`Amount in ${sale.currency}
-<small>If it is empty, the units' price is refunded, and with the last unit all that remains.</small>`, "", html`inputmode="decimal"`)
+<small>If it is empty, the units' price is refunded, and with the last unit all that remains.</small>`,
+    "", html`inputmode="decimal"`)
     return html`${part.render("Refund this part", html`${units}${amount}${common(part)}`, "Refund a part")}
 ${all.render(`Refund ${moneyOf(paid.amount - paid.refunded_amount, sale)}`, common(all), "Refund everything")}`
 }

@@ -73,7 +73,8 @@ ${section("Orders", items.length > 0 ? html`<ul>${items}</ul>` : html`<p>No orde
 ${more && html`<p><a href="${service.config.url}/staff/orders?${next.toString()}" rel="next">More orders</a></p>`}`)
 }
 
-export function sendUploadReport(visit: Visit, { shipped, unchanged, remaining, problems }: UploadReport, untracked: number): void {
+export function sendUploadReport(visit: Visit, report: UploadReport, untracked: number): void {
+    const { shipped, unchanged, remaining, problems } = report
     const counts = Object.entries({
         "Marked as shipped": shipped, "Shipped before": unchanged, "Without a tracking number": untracked,
         "Refused": problems.length, ...remaining > 0 && { "Not processed yet": remaining },

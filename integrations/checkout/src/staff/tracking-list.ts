@@ -27,11 +27,13 @@ export interface TrackingList {
 
 /** Folded and without spaces. Of several columns, the one that matches the earliest pattern is used. */
 const HEADINGS = {
-    order: [/^orderid$/, /^(order|bestell|bestellung|auftrags?)(number|no|nummer|nr)?$|^(numerode|n|no)?(commande|pedido)$|^订单号$/,
+    order: [/^orderid$/, /^(order|bestell|bestellung|auftrags?)(number|no|nummer|nr)?$/,
+        /^(numerode|n|no)?(commande|pedido)$|^订单号$/,
         /^(order|customer|shipment|sendungs|kunden)?(ref|reference|referenz|referencia)$/],
     tracking: [/^tracking(numbers?|no|nummer|nr|code|id)?$|^(numerode|n|no)?(suivi|seguimiento)$|^(运单号|快递单号)$/,
         /^(parcel|consignment|sendungs|paket)(number|no|nummer|nr)$/, /^tracking(url|link)$/],
-    carrier: [/^(shipping)?(carrier|courier)(name)?$|^(trackingcompany|versanddienstleister|transporteur|transportista|快递公司)$/],
+    carrier: [/^(shipping)?(carrier|courier)(name)?$/,
+        /^(trackingcompany|versanddienstleister|transporteur|transportista|快递公司)$/],
 }
 
 type Column = keyof typeof HEADINGS
