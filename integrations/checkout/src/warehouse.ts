@@ -15,17 +15,19 @@ function rowsOf(service: Service, sale: Sale, record: OrderRecord, buyers: numbe
     return unitsOf(order).map(({ sku, quantity }) => ({
         order_id: order.order_id, paid_with: order.paid_with, replaces: order.replaces,
         sku, title: sale.offers.find(offer => offer.sku === sku)?.title, quantity,
-        ...address, email, hold: holdOf(service, record), buyers_at_address: buyers, shipped_at: shipped_at?.toISOString(),
+        name: address?.name, line1: address?.line1, line2: address?.line2, postal_code: address?.postal_code,
+        city: address?.city, state: address?.state, country: address?.country, delivery: address?.delivery,
+        email, hold: holdOf(service, record), buyers_at_address: buyers, shipped_at: shipped_at?.toISOString(),
         carrier: [...new Set(parcels.map(parcel => parcel.carrier))].join(", "),
         tracking: parcels.map(parcel => parcel.tracking).filter(tracking => tracking).join(", "),
     }))
 }
 
-export async function warehouseList(service: Service, sale: Sale, signal?: AbortSignal): Promise<Buffer[]> {
+export async function warehouseList(service: Service, sale: Sale): Promise<Buffer[]> {
     await addMissingKeys(service.db)
     const shared = await sharedPlaces(service.db, sale.id)
     const file = new CsvFile(COLUMNS)
-    for await (const records of listRecords(service, sale, ["paid"], signal)) {
+    for await (const records of listRecords(service, sale, ["paid"])) {
         file.prepend(records.reverse().filter(record => !record.order.rehearsal)
             .flatMap(record => rowsOf(service, sale, record, shared.get(record.place_key))))
     }

@@ -9,6 +9,7 @@ import { after, before, test } from "node:test"
 import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 import { parse } from "csv-parse/sync"
+import pg from "pg"
 import type { Browser, Page } from "playwright-core"
 import { AXE, axeFindings, launch, newPage } from "./support/browser.js"
 import { type Settings, Shop, until } from "./support/index.js"
@@ -172,6 +173,14 @@ async function downloadRows(page: Page, name: string): Promise<Record<string, st
     return parse<Record<string, string>>(readFileSync(await download.path()), { bom: true, columns: true })
 }
 
+/** Uploads and downloads wait until the returned function is called. */
+async function delayShipments(): Promise<() => void> {
+    const db = new pg.Client(shop.postgresUrl)
+    await db.connect()
+    await db.query("BEGIN; LOCK checkout.shipments")
+    return () => void db.end()
+}
+
 test("the day after: support corrects and refunds, the warehouse ships, and accounting agrees with the audit", async () => {
     const complaints: string[] = []
     const { order, email, checkout } = await shop.buy(sale, { 42: 2 }, { ...ADDRESS, name: "Jörg Müller", country: "DE" })
@@ -203,7 +212,9 @@ test("the day after: support corrects and refunds, the warehouse ships, and acco
     writeFileSync(`${dir}/parcels.xlsx`,
         workbook([["Order", "Carrier", "Tracking number"], [order, "DHL", "00340434161094042557"], ["4711", "DHL", "JD0001"]]))
     await warehouse.getByLabel("Tracking list").setInputFiles(`${dir}/parcels.xlsx`)
+    const resume = await delayShipments()
     await warehouse.getByRole("button", { name: "Upload", exact: true }).click()
+    await warehouse.getByText("The list is being processed.").waitFor().finally(resume)
     await warehouse.getByText("Row 3: \"4711\" is not an order ID.").waitFor()
     await inspect(warehouse, "staff-upload", "Tracking list")
     assert.match((await shop.mail.waitFor(email, "shipped")).text, /00340434161094042557/)
@@ -217,6 +228,14 @@ test("the day after: support corrects and refunds, the warehouse ships, and acco
     await accounting.getByRole("button", { name: "Sign out" }).click()
     await accounting.getByLabel("Email address").waitFor()
     assert.deepEqual(complaints, [])
+})
+
+test("a download that takes longer than the gateway waits still arrives", async () => {
+    const { order } = await shop.buy(sale), page = await staffPage(TEAM.accounting, []), resume = await delayShipments()
+    let redirects = 0
+    const [rows] = await Promise.all([downloadRows(page, "All sales"),
+        page.waitForResponse(response => response.status() === 303 && ++redirects === 2).finally(resume)])
+    assert.ok(rows.some(row => row.order_id === order))
 })
 
 test("a script in the same origin can neither read the staff page nor act through it", async () => {

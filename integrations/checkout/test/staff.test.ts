@@ -215,6 +215,7 @@ describe("the staff page", { concurrency: true }, () => {
         assert.match((await warehouse.upload(file.replaceAll(";00340001", ";340001"))).text, /Shipped before 1/)
         assert.match((await warehouse.upload(file.replaceAll(";00340001", ";AB09"))).text, /Row 2 .*a different number/)
         assert.match((await warehouse.upload("")).text, /No order was changed. The file needs/)
+        assert.match((await warehouse.open("/staff/tracking/lost")).text, /Upload the same file again/)
         assert.equal((await warehouse.upload("x".repeat(5 << 20))).status, 413)
         await shop.idle()
         assert.deepEqual([good, ...others].map(({ email }) => shop.mail.to(email, "shipped").length), [1, 0, 0, 0, 0, 0])

@@ -15,7 +15,9 @@ const COLUMNS = ["sale_id", "order_id", "payment_id", "created_at", "status", "t
 type Column = typeof COLUMNS[number]
 
 function amountCells(amounts: Partial<Record<Column, number>>, decimals: number | undefined): Row<Column> {
-    return Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [name, { decimal: decimalOf(amount, decimals) }]))
+    const cells: Row<string> = {}
+    for (const [name, amount] of Object.entries(amounts)) cells[name] = { decimal: decimalOf(amount, decimals) }
+    return cells
 }
 
 function orderRow(record: OrderRecord, decimals: number | undefined): Row<Column> {
@@ -61,10 +63,10 @@ function rejectedRow(payment: Rejected, order: Partial<Order>, test: boolean): R
  * The payments that holdfast did not accept. A late one is the amount of its order, but a rejected one needs its own row.
  * holdfast lists those only until they are refunded, so the others are found through their sessions.
  */
-async function unacceptedPayments(service: Service, sale: Sale | undefined, signal: AbortSignal) {
+async function unacceptedPayments(service: Service, sale: Sale | undefined) {
     const rejected = new Map<string, Row<Column>>()
     const late = new Map<string, Partial<OrderRecord>>()
-    for await (const payment of service.holdfast.list("listPayments", { query: { state: "to_return", limit: 500 }, signal })) {
+    for await (const payment of service.holdfast.list("listPayments", { query: { state: "to_return", limit: 500 } })) {
         if (payment.reason === "LATE") continue
         const order = payment.order_id ? await service.order(payment.order_id) : undefined
         if (!sale || order?.sale_id === sale.id) rejected.set(payment.payment_id, rejectedRow(payment, order ?? {}, false))
@@ -73,7 +75,7 @@ async function unacceptedPayments(service: Service, sale: Sale | undefined, sign
         "SELECT id, order_id, sale_id FROM checkout.sessions WHERE state = 'to_return' AND sale_id = coalesce($1, sale_id)",
         [sale?.id])
     for (const { id, ...order } of sessions) {
-        const found = await unlessMissing(service.holdfast.call("getOrderPayments", { path: { order: order.order_id }, signal }))
+        const found = await unlessMissing(service.holdfast.call("getOrderPayments", { path: { order: order.order_id } }))
         for (const payment of found?.payments ?? []) {
             if (payment.outcome === "refund_due") late.set(order.order_id, { session_id: id, payment_intent: payment.payment_id })
             if (payment.outcome !== "rejected" || payment.returned_by === "corrected") continue
@@ -84,17 +86,17 @@ async function unacceptedPayments(service: Service, sale: Sale | undefined, sign
 }
 
 /** Without a sale, the file covers all sales. */
-export async function accountingFile(service: Service, sale: Sale | undefined, signal: AbortSignal): Promise<Buffer[]> {
+export async function accountingFile(service: Service, sale: Sale | undefined): Promise<Buffer[]> {
     const decimals = new Map<string, number | undefined>()
     for await (const { currency, currency_decimals } of service.holdfast.list("listSales", {})) {
         decimals.set(currency, currency_decimals)
     }
-    const { rejected, late } = await unacceptedPayments(service, sale, signal)
+    const { rejected, late } = await unacceptedPayments(service, sale)
     const file = new CsvFile(COLUMNS)
     file.prepend(rejected)
-    for await (const records of listRecords(service, sale, ["paid", "refunded", "refund_due"], signal)) {
+    for await (const records of listRecords(service, sale, ["paid", "refunded", "refund_due"])) {
         file.prepend(records.reverse().filter(({ order }) => order.amount > 0)
-            .map(record => orderRow({ ...record, ...late.get(record.paid_with) }, decimals.get(record.order.currency))))
+            .map(record => orderRow(Object.assign(record, late.get(record.paid_with)), decimals.get(record.order.currency))))
     }
     return file.chunks
 }

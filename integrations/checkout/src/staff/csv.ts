@@ -1,8 +1,8 @@
 /** CSV files that are safe to open in a spreadsheet. */
-import { stringify } from "csv-stringify/sync"
 
 /** A `decimal` is written as it is, because its minus sign begins no formula. */
-export type Row<Column extends string> = Partial<Record<Column, string | number | { decimal: string } | null>>
+type Cell = string | number | { decimal: string } | null | undefined
+export type Row<Column extends string> = Partial<Record<Column, Cell>>
 
 /**
  * A spreadsheet runs a cell that starts with one of these signs as a formula, so they get an apostrophe. Where the list
@@ -10,6 +10,13 @@ export type Row<Column extends string> = Partial<Record<Column, string | number 
  */
 export function inert(text: string): string {
     return text.replace(/[\p{Cc}\u2028\u2029]+/gu, " ").replace(/(^|;)([\s"]*)(?=[=+\-@＝＋－＠])/g, "$1$2'")
+}
+
+function formatCell(cell: Cell): string {
+    if (typeof cell === "number") return String(cell)
+    if (typeof cell !== "string") return cell?.decimal ?? ""
+    const text = inert(cell)
+    return /[",]/.test(text) ? `"${text.replaceAll("\"", "\"\"")}"` : text
 }
 
 /** A file is complete before any of it is delivered, so that an error cannot leave a list that only looks complete. */
@@ -22,7 +29,7 @@ export class CsvFile<Column extends string = string> {
 
     /** holdfast lists the newest orders first, and the files begin with the oldest. */
     prepend(rows: Row<Column>[]): void {
-        this.chunks.splice(1, 0, Buffer.from(stringify(rows.map(row => this.columns.map(column => row[column])),
-            { record_delimiter: "windows", cast: { string: inert, object: value => String(value.decimal) } })))
+        const lines = rows.map(row => `${this.columns.map(column => formatCell(row[column])).join(",")}\r\n`)
+        this.chunks.splice(1, 0, Buffer.from(lines.join("")))
     }
 }

@@ -52,19 +52,21 @@ export async function recordsOf(db: Queryable, orders: Order[]): Promise<OrderRe
         ORDER BY position`,
     [orders.map(order => order.order_id), orders.map(order => order.paid_with ?? order.order_id),
         orders.map(order => order.user_id)])
-    return rows.map((row, index) => ({ ...row, order: orders[index]! }))
+    return rows.map((row, index) => Object.assign(row, { order: orders[index]! }))
 }
 
 /** Newest first, and a page at a time, so that memory does not grow with the sale. */
-export async function* listRecords(service: Service, sale: Sale | undefined, status: Order["status"][], signal?: AbortSignal):
+export async function* listRecords(service: Service, sale: Sale | undefined, status: Order["status"][]):
     AsyncGenerator<OrderRecord[]> {
-    let cursor: string | undefined
-    do {
-        const page = await service.holdfast.call("listOrders",
-            { query: { sale_id: sale?.id, status, consistency: "strong", limit: 500, cursor }, signal })
-        yield await recordsOf(service.db, page.items)
-        cursor = page.next_cursor
-    } while (cursor !== undefined)
+    const read = (cursor?: string) =>
+        service.holdfast.call("listOrders", { query: { sale_id: sale?.id, status, consistency: "strong", limit: 500, cursor } })
+    let page = await read()
+    while (page.next_cursor) {
+        const [records, next] = await Promise.all([recordsOf(service.db, page.items), read(page.next_cursor)])
+        yield records
+        page = next
+    }
+    yield await recordsOf(service.db, page.items)
 }
 
 export async function detailsOf(service: Service, text: string): Promise<OrderDetails> {

@@ -1,24 +1,16 @@
-/** The start page, the results of a search, and the report of an upload. */
+/** The start page and the results of a search. */
 import { html, type Html } from "../web/html.js"
-import { orderLink, postForm, section, sendStaffPage, type Visit } from "./layout.js"
+import { orderLink, section, sendStaffPage, type Visit } from "./layout.js"
 import { statusOf, type OrderRecord } from "./orders.js"
 import { findByText, findHeld, findSharedAddresses, type Results } from "./search.js"
-import type { UploadReport } from "./shipping.js"
+import { uploadSection } from "./upload.js"
 
 const QUERY_LENGTH_MAX = 300
-const PROBLEMS_SHOWN_MAX = 1000
 
 function searchForm({ service, field }: Visit): Html {
     return html`<form role="search" action="${service.config.url}/staff/orders">
 <label>Name, mail address, ID or tracking number<input type="search" name="q" value="${field("q")}" required></label>
 <button>Search</button></form>`
-}
-
-export function uploadSection(visit: Visit): Html {
-    return section("Upload tracking numbers", postForm(visit, "/staff/tracking", html`
-<p>Fill in the columns <b>tracking</b> and <b>carrier</b> of the warehouse list, or use any table with <b>order_id</b> and
-<b>tracking</b>. Each order with a number is marked as shipped, and its buyer gets a mail.</p>
-<label>Tracking list (CSV or .xlsx, up to 4 MB)<input type="file" name="list" required></label>`, "Upload"))
 }
 
 export async function sendStartPage(visit: Visit): Promise<void> {
@@ -71,20 +63,4 @@ export async function sendResults(visit: Visit): Promise<void> {
     sendStaffPage(visit, heading, html`${!field("show") && searchForm(visit)}
 ${section("Orders", items.length > 0 ? html`<ul>${items}</ul>` : html`<p>No order was found.</p>`)}
 ${more && html`<p><a href="${service.config.url}/staff/orders?${next.toString()}" rel="next">More orders</a></p>`}`)
-}
-
-export function sendUploadReport(visit: Visit, report: UploadReport, untracked: number): void {
-    const { shipped, unchanged, remaining, problems } = report
-    const counts = Object.entries({
-        "Marked as shipped": shipped, "Shipped before": unchanged, "Without a tracking number": untracked,
-        "Refused": problems.length, ...remaining > 0 && { "Not processed yet": remaining },
-    })
-    const items = problems.slice(0, PROBLEMS_SHOWN_MAX).map(({ row, order, message }) =>
-        html`<li><b>Row ${String(row)}</b>${order && html`, ${orderLink(visit, order)}`}: ${message}</li>`)
-    sendStaffPage(visit, "Tracking list", html`
-${remaining > 0 && html`<p role="alert">The upload is not finished. Upload the same file again to continue.</p>`}
-<table>${counts.map(([label, count]) => html`<tr><th scope="row">${label}</th><td>${String(count)}</td></tr>`)}</table>
-${items.length > 0 && section(items.length < problems.length ? `The first ${items.length} refused rows` : "Refused rows", html`
-<p role="alert">Hold these parcels back. You can upload the whole file again after correcting it.</p><ul>${items}</ul>`)}
-${uploadSection(visit)}`)
 }

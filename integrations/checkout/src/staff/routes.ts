@@ -10,14 +10,13 @@ import { sendForm, signOut } from "../web/sign-in.js"
 import { isFormToken, isNavigation, ROLES, signedInStaff, type Role } from "./access.js"
 import { accountingFile } from "./accounting.js"
 import { ACTIONS } from "./actions.js"
-import { recordAction } from "./history.js"
+import { sendCsv } from "./download.js"
 import { cleanText, Refusal } from "./input.js"
 import { sendStaffPage, type Visit } from "./layout.js"
 import { sendOrderPage } from "./order-page.js"
 import { detailsOf } from "./orders.js"
-import { sendResults, sendStartPage, sendUploadReport, uploadSection } from "./pages.js"
-import { shipList } from "./shipping.js"
-import { readTrackingList } from "./tracking-list.js"
+import { sendResults, sendStartPage } from "./pages.js"
+import { sendUploadReport, startUpload } from "./upload.js"
 
 /** `id` is the parameter of the path. */
 type Handler = (visit: Visit, id: string) => Promise<void> | void
@@ -98,49 +97,21 @@ async function changeOrder(visit: Visit, id: string): Promise<void> {
     response.redirect(303, `${service.config.url}/staff/orders/${details.order.order_id}?done=${name}`)
 }
 
-async function uploadTrackingList(visit: Visit): Promise<void> {
-    try {
-        const list = await readTrackingList(visit.upload ?? Buffer.alloc(0))
-        sendUploadReport(visit, await shipList(visit.service, visit.staff, list), list.untracked)
-    } catch (error) {
-        if (!(error instanceof Refusal)) throw error
-        const body = html`<p role="alert">No order was changed. ${error.message}</p>${uploadSection(visit)}`
-        sendStaffPage(visit, "Tracking list", body, error.status)
-    }
-}
-
 async function findSale({ service }: Visit, id: string): Promise<Sale> {
     const sale = await service.sales.get(id)
     if (!sale) throw new Refusal("There is no such sale.", 404)
     return sale
 }
 
-/** A second click ends the first request, and with it the work on its file. */
-async function sendCsv({ service, staff, response }: Visit, name: string, write: (signal: AbortSignal) => Promise<Buffer[]>):
-    Promise<void> {
-    const closed = new AbortController()
-    response.once("close", () => closed.abort())
-    try {
-        const chunks = await write(closed.signal)
-        const file = `${name.replace(/[^\p{L}\p{N}-]/gu, "_")}.csv`
-        await recordAction(service.db, staff, null, `Downloaded ${file}`)
-        response.attachment(file).set("Content-Length", String(chunks.reduce((bytes, chunk) => bytes + chunk.length, 0)))
-        for (const chunk of chunks) response.write(chunk)
-        response.end()
-    } catch (error) {
-        if (!closed.signal.aborted) throw error
-    }
-}
-
 async function downloadWarehouseList(visit: Visit, id: string): Promise<void> {
     const sale = await findSale(visit, id)
-    await sendCsv(visit, sale.id, signal => warehouseList(visit.service, sale, signal))
+    await sendCsv(visit, sale.id, () => warehouseList(visit.service, sale))
 }
 
 async function downloadAccountingFile(visit: Visit): Promise<void> {
     const id = field(visit.response.req, "sale")
     const sale = id ? await findSale(visit, id) : undefined
-    await sendCsv(visit, sale ? `accounting-${sale.id}` : "accounting", signal => accountingFile(visit.service, sale, signal))
+    await sendCsv(visit, sale ? `accounting-${sale.id}` : "accounting", () => accountingFile(visit.service, sale))
 }
 
 function leave({ service, response }: Visit): void {
@@ -155,7 +126,8 @@ export function staffRoutes(service: Service): Router {
         .get("/staff/orders", route(service, ["support", "warehouse"], sendResults))
         .get("/staff/orders/:id", route(service, ["support", "warehouse"], showOrder))
         .post("/staff/orders/:id", route(service, ["support", "warehouse"], changeOrder))
-        .post("/staff/tracking", route(service, ["warehouse"], uploadTrackingList))
+        .post("/staff/tracking", route(service, ["warehouse"], startUpload))
+        .get("/staff/tracking/:id", route(service, ["warehouse"], sendUploadReport))
         .get("/warehouse/:id.csv", route(service, ["warehouse"], downloadWarehouseList))
         .get("/staff/accounting.csv", route(service, ["accounting"], downloadAccountingFile))
 }

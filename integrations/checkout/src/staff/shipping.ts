@@ -12,11 +12,8 @@ import { recordAction } from "./history.js"
 import { Refusal } from "./input.js"
 import { addressProblem, isTestPayment, recordsOf, statusOf, unitsOf, type Order, type OrderRecord } from "./orders.js"
 import { trackingKey, type Parcel } from "./parcels.js"
-import type { Entry, Problem, TrackingList } from "./tracking-list.js"
+import type { Entry, Problem } from "./tracking-list.js"
 
-/** The gateway waits 20 s for a response, so an upload stops earlier. Uploading the file again continues it. */
-const UPLOAD_MS = 12_000
-const ORDERS_PER_BATCH = 100
 /** Fewer than the connections to PostgreSQL, so that buyers do not wait for an upload. */
 const ORDERS_AT_ONCE = 4
 
@@ -100,40 +97,35 @@ export async function unship(service: Service, staff: Staff, { order, paid_with 
 export interface UploadReport {
     shipped: number
     unchanged: number
+    untracked: number
     remaining: number
     problems: Problem[]
 }
 
-async function shippedParcels(service: Service, entries: Entry[]): Promise<Map<string, Parcel[]>> {
-    const { rows } = await service.db.query<{ order_id: string, parcels: Parcel[] }>(`
-        SELECT order_id, (SELECT coalesce(json_agg(parcels), '[]') FROM checkout.parcels WHERE order_id = s.order_id) AS parcels
-        FROM checkout.shipments s WHERE order_id = ANY ($1)`, [entries.map(entry => entry.order)])
-    return new Map(rows.map(row => [row.order_id, row.parcels]))
-}
-
-async function shipEntry(service: Service, staff: Staff, entry: Entry, known: Parcel[] | undefined): Promise<boolean> {
-    if (known) {
-        if (known.length === 0 || newParcels(known, entry.parcels).length === 0) return false
+async function shipEntry(service: Service, staff: Staff, entry: Entry): Promise<boolean> {
+    const order = await service.order(entry.order)
+    if (!order) throw new Refusal("There is no such order.")
+    const record = (await recordsOf(service.db, [order]))[0]!
+    if (record.shipped_at) {
+        // An erased buyer has no parcels to compare with.
+        if (record.parcels.length === 0 || newParcels(record.parcels, entry.parcels).length === 0) return false
         throw new Refusal("The order was already shipped with a different number. Add or correct parcels on its page.")
     }
     if (entry.sharesNumberWith) {
         throw new Refusal(`Row ${entry.sharesNumberWith} has the same tracking number. If the orders share a parcel, mark them `
             + "on their pages.")
     }
-    const order = await service.order(entry.order)
-    if (!order) throw new Refusal("There is no such order.")
-    return ship(service, staff, (await recordsOf(service.db, [order]))[0]!, entry.parcels)
+    return ship(service, staff, record, entry.parcels)
 }
 
-/** A refused order does not keep the others from being shipped. A failure of holdfast ends the upload with its report. */
-export async function shipList(service: Service, staff: Staff, { entries, problems }: TrackingList): Promise<UploadReport> {
-    const report = { shipped: 0, unchanged: 0, remaining: entries.length, problems: [...problems] }
-    let deadline = Date.now() + UPLOAD_MS
-    const work = async (batch: Entry[], known: Map<string, Parcel[]>) => {
-        while (batch.length > 0 && Date.now() < deadline) {
-            const entry = batch.shift()!
+/** Updates `report` as it goes. A refused order does not stop the others. Any other error leaves the rest `remaining`. */
+export async function shipList(service: Service, staff: Staff, entries: Entry[], report: UploadReport): Promise<void> {
+    let next = 0
+    const work = async () => {
+        while (next < entries.length) {
+            const entry = entries[next++]!
             try {
-                const shipped = await shipEntry(service, staff, entry, known.get(entry.order))
+                const shipped = await shipEntry(service, staff, entry)
                 report[shipped ? "shipped" : "unchanged"]++
             } catch (error) {
                 if (!(error instanceof Refusal)) throw error
@@ -142,14 +134,8 @@ export async function shipList(service: Service, staff: Staff, { entries, proble
             report.remaining--
         }
     }
-    for (let start = 0; start < entries.length && Date.now() < deadline; start += ORDERS_PER_BATCH) {
-        const batch = entries.slice(start, start + ORDERS_PER_BATCH)
-        const known = await shippedParcels(service, batch)
-        await Promise.all(Array.from({ length: ORDERS_AT_ONCE }, () => work(batch, known).catch((error: unknown) => {
-            service.log.error(`A tracking list was interrupted: ${withoutAddresses(error)}`)
-            deadline = 0
-        })))
-    }
-    report.problems.sort((a, b) => a.row - b.row)
-    return report
+    await Promise.all(Array.from({ length: ORDERS_AT_ONCE }, () => work().catch((error: unknown) => {
+        service.log.error(`A tracking list was interrupted: ${withoutAddresses(error)}`)
+        next = entries.length
+    })))
 }

@@ -51,6 +51,7 @@ export class StaffMember {
         const body = new FormData()
         for (const [name, value] of Object.entries(form ?? {})) body.set(name, value)
         const response = await fetch(this.shop.url + path, { headers: this.headers, ...form && { method: "POST", body } })
+        if (response.headers.has("refresh")) return this.open(response.url.slice(this.shop.url.length))
         return new StaffPage(response.status, await response.text())
     }
 
