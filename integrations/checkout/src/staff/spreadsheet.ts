@@ -9,7 +9,7 @@ export type Table = string[][]
 const ROWS_MAX = 50_000
 const HEADING_ROW_MAX = 30
 /** A workbook is unpacked in memory. */
-const UNPACKED_BYTES_MAX = 8 << 20
+const UNPACKED_BYTES_MAX = 4 << 20
 const SAVE_AS_CSV = "Save the sheet as CSV, and upload that."
 
 function decode(file: Buffer): string {
