@@ -31,6 +31,7 @@ export function connect(url: string, connectionsMax: number, log: Logger): pg.Po
         connectionString: url, max: connectionsMax, connectionTimeoutMillis: 15_000, query_timeout: 60_000, keepAlive: true,
         application_name: "holdfast-checkout",
         // PgBouncer refuses these settings as startup parameters.
+        // eslint-disable-next-line @typescript-eslint/no-misused-promises -- the pool awaits it, which its types omit
         onConnect: client => client.query(SETTINGS),
     })
     // Without a listener, a broken connection ends the process. Its user gets the error from the next query.

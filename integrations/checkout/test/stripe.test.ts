@@ -5,6 +5,7 @@ import { decodeJwt, SignJWT } from "jose"
 import Stripe from "stripe"
 import { StripeQueue } from "../src/payments/stripe.js"
 import { PLACES } from "../src/service.js"
+import { Admission } from "../src/web/admission.js"
 import { formatTime } from "../src/words/index.js"
 import { rush } from "./drill/rush.js"
 import { type Buyer, locationOf, type Operation, Shop, Signal, STAFF, until } from "./support/index.js"
@@ -46,6 +47,21 @@ describe("Stripe", { concurrency: true }, () => {
         assert.ok(queue.perSecond < perSecond)
     })
 
+    test("a request that finds no free place gets a response immediately, and its reload gets the result", async () => {
+        const admission = new Admission<number>(), proceed = new Signal(), started: number[] = []
+        const numbers = [...Array(200).keys()]
+        const request = (number: number) => admission.run(String(number), async () => {
+            started.push(number)
+            await proceed.fired
+            return number
+        })
+        const responses = numbers.map(request)
+        assert.deepEqual([await responses[199], await request(199), started.length < 100], [undefined, undefined, true])
+        proceed.fire()
+        assert.equal(await until("the result", () => request(199)), 199)
+        assert.deepEqual(started, numbers)
+    })
+
     test("a crowd beyond the rate limit sees no error", async t => {
         t.diagnostic(JSON.stringify(await rush(await shop.sibling({ config: { stripe: { requests_per_second: undefined } } }), 40)))
     })
@@ -62,7 +78,11 @@ describe("Stripe", { concurrency: true }, () => {
                 return arrived.get(email)?.fired
             },
         })
-        const press = async (buyer: Buyer) => assert.equal((await other.fetch(await other.payLink(buyer))).status, 202)
+        const press = async (buyer: Buyer) => {
+            assert.equal((await other.fetch(await other.payLink(buyer))).status, 202)
+            await until("the wait", async () =>
+                (await other.query("SELECT FROM checkout.waits WHERE user_id = $1", buyer.userId))[0])
+        }
         const late = buyers.slice(PLACES.session)
         await Promise.all(buyers.slice(0, PLACES.session).map(press))
         for (const buyer of [...late, ...late.toReversed()]) await press(buyer)

@@ -28,8 +28,8 @@ export async function findWait(db: Queryable, order: string): Promise<Wait | und
 }
 
 /** Begins the wait that follows `previous`, unless another request has done so. `guardAt` is for the deadline job. */
-export async function beginWait(service: Service, order: Schemas["Order"], previous: Wait | undefined, guardAt: Date):
-    Promise<void> {
+export async function beginWait(service: Service, order: Schemas["Order"], previous: Wait | undefined, since: Date,
+                                guardAt: Date): Promise<void> {
     const { order_id, sale_id, user_id, pay_by } = order
     await serialized(service.db, `waits ${user_id}`, async db => {
         const { rowCount } = await db.query(`
@@ -40,7 +40,7 @@ export async function beginWait(service: Service, order: Schemas["Order"], previ
             ON CONFLICT (order_id) DO UPDATE SET (state, number, since, pay_by, credited)
                 = (excluded.state, excluded.number, excluded.since, excluded.pay_by, excluded.credited)
             WHERE waits.number < excluded.number`,
-        [order_id, sale_id, user_id, (previous?.number ?? 0) + 1, new Date(), pay_by, CREDITED_WAITS_MAX])
+        [order_id, sale_id, user_id, (previous?.number ?? 0) + 1, since, pay_by, CREDITED_WAITS_MAX])
         if (!rowCount) return
         await service.jobs.request(db, "session", order_id)
         await service.jobs.request(db, "deadline", order_id, { at: guardAt })

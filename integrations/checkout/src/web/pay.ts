@@ -1,6 +1,6 @@
 /** The way from the sale page to Stripe, and back. */
 import { setTimeout as sleep } from "node:timers/promises"
-import { verifyOrderToken, type Schemas } from "@holdfast/client"
+import { verifyOrderToken, type OrderToken, type Schemas } from "@holdfast/client"
 import { Router, type Request, type Response } from "express"
 import { decodeJwt, errors } from "jose"
 import { findBuyer } from "../buyers.js"
@@ -13,9 +13,13 @@ import { beginWait, countAhead, endWait, findWait } from "../payments/waits.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { WORDS } from "../words/index.js"
+import { Admission } from "./admission.js"
 import { field, html, languageOf, sendNotFound, sendPage } from "./html.js"
 
 type Order = Schemas["Order"]
+type Claims = OrderToken & { isExpired?: boolean }
+/** Where the buyer goes next, or how many others they wait behind. */
+type Step = { target: string } | { ahead: number }
 
 /** With few buyers ahead, a request waits briefly for its session, so that they see no waiting page. */
 const LINGER_AHEAD_MAX = 16
@@ -35,16 +39,13 @@ function claimedSale(token: string): string {
     }
 }
 
-/** A token expires at the deadline that the order had when it was issued. The waiting page needs it beyond that time. */
-async function orderOf(service: Service, token: string): Promise<Order | undefined> {
-    const claims = await verifyOrderToken(token, service.config.holdfast.checkout_secret_file.all).catch(async (error: Error) => {
+function claimsOf(service: Service, token: string): Promise<Claims | undefined> {
+    return verifyOrderToken(token, service.config.holdfast.checkout_secret_file.all).catch((error: Error) => {
         // The library reports the expiry only if the signature and the type are valid.
-        const expired = error.name === errors.JWTExpired.name ? decodeJwt<{ order_id: string }>(token) : undefined
-        if (expired && await findWait(service.db, expired.order_id)) return expired
+        if (error.name === errors.JWTExpired.name) return { ...decodeJwt<OrderToken>(token), isExpired: true }
         service.log.info(`An order token was rejected. If every token is, check holdfast.checkout_secret_file. ${error.message}`)
+        return undefined
     })
-    const order = claims && await service.order(claims.order_id)
-    return order?.user_id === claims?.sub ? order : undefined
 }
 
 /**
@@ -71,46 +72,50 @@ async function existingTarget(service: Service, order: Order, confirm: boolean):
 }
 
 async function linger({ db }: Service, order: string): Promise<void> {
-    if (await countAhead(db, order) > LINGER_AHEAD_MAX) return
     const end = performance.now() + LINGER_MS
     while (performance.now() < end && (await findWait(db, order))?.state === "waiting") await sleep(LINGER_POLL_MS)
 }
 
-/** Where the buyer goes next, or nothing while they have to wait. */
-async function nextTarget(service: Service, sale: Sale, order: Order): Promise<string | undefined> {
-    let wait = await findWait(service.db, order.order_id)
+async function nextStep(service: Service, sale: Sale, claims: Claims, pressedAt: Date): Promise<Step> {
+    const { db, config } = service
+    const salePage = service.salePage(sale.id)
+    let wait = await findWait(db, claims.order_id)
+    // A token expires at the deadline that the order had when it was issued. The waiting page needs it beyond that time.
+    const order = claims.isExpired && !wait ? undefined : await service.order(claims.order_id)
+    if (!order || !isPayable(order) || order.user_id !== claims.sub) return { target: salePage }
     if (!wait || wait.state === "ended") {
+        if (!await findBuyer(db, order.user_id)) return { target: `${config.url}/sign-in?sale=${encodeURIComponent(sale.id)}` }
         const target = await existingTarget(service, order, !service.stripeQueue.isBusy)
-        if (target) return target
-        await beginWait(service, order, wait, guardTime(sale, order))
+        if (target) return { target }
+        await beginWait(service, order, wait, pressedAt, guardTime(sale, order))
+        const ahead = await countAhead(db, order.order_id)
+        if (ahead > LINGER_AHEAD_MAX) return { ahead }
         await linger(service, order.order_id)
-        wait = await findWait(service.db, order.order_id)
+        wait = await findWait(db, order.order_id)
     }
-    if (wait?.state === "waiting") return undefined
+    if (wait?.state === "waiting") return { ahead: await countAhead(db, order.order_id) }
     if (wait?.state === "refused") {
-        await endWait(service.db, wait, "ended")
+        await endWait(db, wait, "ended")
         throw new Error(`A setting prevents the Checkout Session of the order ${order.order_id}.`)
     }
-    return await existingTarget(service, order, false) ?? service.salePage(sale.id)
+    return { target: await existingTarget(service, order, false) ?? salePage }
 }
 
-async function pay(service: Service, request: Request, response: Response): Promise<void> {
+async function pay(service: Service, admission: Admission<Step>, request: Request, response: Response): Promise<void> {
+    const pressedAt = new Date()
     const token = field(request, "order")
     const sale = await service.sales.get(claimedSale(token))
-    if (!sale) {
-        const language = languageOf(request)
-        return sendPage(response, 400, { language, heading: WORDS[language].page.payEnded })
-    }
-    const order = await orderOf(service, token)
-    if (!order || !isPayable(order)) return response.redirect(303, service.salePage(sale.id))
-    const buyer = await findBuyer(service.db, order.user_id)
-    if (!buyer) return response.redirect(303, `${service.config.url}/sign-in?sale=${encodeURIComponent(sale.id)}`)
-    const target = await nextTarget(service, sale, order)
-    if (target) return response.redirect(303, target)
-    const seconds = REFRESH_MIN_S + Math.ceil(await countAhead(service.db, order.order_id) / service.stripeQueue.perSecond)
-    const words = WORDS[buyer.language].page
+    const language = languageOf(request, sale)
+    const words = WORDS[language].page
+    if (!sale) return sendPage(response, 400, { language, heading: words.payEnded })
+    const claims = await claimsOf(service, token)
+    if (!claims) return response.redirect(303, service.salePage(sale.id))
+    const step = await admission.run(`${claims.order_id} ${claims.sub}`, () => nextStep(service, sale, claims, pressedAt))
+        ?? { ahead: admission.queued }
+    if ("target" in step) return response.redirect(303, step.target)
+    const seconds = REFRESH_MIN_S + Math.ceil(step.ahead / service.stripeQueue.perSecond)
     sendPage(response, 202, {
-        language: buyer.language, sale, heading: words.payWaitTitle, body: html`<p role="status">${words.payWait(seconds)}</p>`,
+        language, sale, heading: words.payWaitTitle, body: html`<p role="status">${words.payWait(seconds)}</p>`,
         refreshSeconds: Math.min(seconds, REFRESH_MAX_S),
     })
 }
@@ -125,7 +130,8 @@ async function paid(service: Service, request: Request, response: Response): Pro
 }
 
 export function payRoutes(service: Service): Router {
+    const admission = new Admission<Step>()
     return Router()
-        .get("/pay", (request, response) => pay(service, request, response))
+        .get("/pay", (request, response) => pay(service, admission, request, response))
         .get("/paid", (request, response) => paid(service, request, response))
 }
