@@ -48,6 +48,17 @@ test("in data format 5, an order is shipped only if its buyer cannot exchange it
 })
 
 describe("the staff page", { concurrency: true }, () => {
+    test("beside a captcha, a program without Fetch Metadata gets the warehouse list and nothing else", async () => {
+        const captcha = { provider: "turnstile", site_key: "site", secret_file: "captcha", verify_url: "http://127.0.0.1:1" }
+        const guarded = await shop.sibling({ config: ROLES, files: { captcha: "hush\n" } })
+        const { cookie = "" } = (await StaffMember.signIn(guarded, TEAM.warehouse)).headers
+        await guarded.service.stop()
+        guarded.configure({ ...ROLES, sign_in: { captcha } })
+        await guarded.service.start()
+        assert.equal((await guarded.fetch(`/warehouse/${await shop.createSale()}.csv`, undefined, { cookie })).status, 200)
+        assert.equal((await guarded.fetch("/staff", undefined, { cookie })).status, 403)
+    })
+
     test("each role can do only its own work, with its own token, and only by navigating", async () => {
         const sale = await shop.createSale(), { order, buyer } = await buy(sale), team = [support, warehouse, accounting]
         const pages = {

@@ -30,11 +30,15 @@ export async function signedInStaff(service: Service, request: Request): Promise
     return roles.length > 0 ? { email, roles } : undefined
 }
 
-/** Without Fetch Metadata, a navigation looks like a script's request. That is safe only in an origin without scripts. */
+/**
+ * Without Fetch Metadata, a navigation looks like a script's request. That is safe only in an origin without scripts. Programs
+ * written for release 0.3.0 download the warehouse list without it, even beside a captcha.
+ */
 export function isNavigation(config: Config, request: Request): boolean {
     const destination = request.get("sec-fetch-dest")
     if (destination !== undefined) return destination === "document"
-    return !config.sign_in.captcha && new URL(config.url).origin !== new URL(config.holdfast.url).origin
+    if (new URL(config.url).origin === new URL(config.holdfast.url).origin) return false
+    return !config.sign_in.captcha || /^\/warehouse\/[^/]+\.csv$/.test(request.path)
 }
 
 /** Each token is unique, so it also identifies a form that is submitted twice. */
