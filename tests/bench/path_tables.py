@@ -208,7 +208,7 @@ def sizing(results: Results) -> str:
     order, buyer = (processes(results["parts"][part]["holdfast"]) for part in ("order", "buyer"))
     rows = []
     for shown, people in (("10,000", 10**4), ("1 million", 10**6), ("14 million", 14 * 10**6)):
-        requests, visits = people * 3 // 8, people // 20
+        requests, visits = people, people // 20
         cores = math.ceil(2 * (requests * order["gateway"] + visits * buyer["gateway"]) / 1e6)
         decided = min(people / 4, 1e6 / order["leader"])
         leader_s = round(decided * order["leader"] / 1e6, 3)
