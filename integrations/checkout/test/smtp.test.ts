@@ -44,6 +44,11 @@ test("only a reply that says so means an unknown recipient", () => {
     }
 })
 
+test("a mail keeps its place if the pool has given it a connection that was closing", () => {
+    assert.equal(classifyRefusal({ code: "ECONNECTION" }), "throttled")
+    assert.equal(classifyRefusal({ code: "ECONNECTION", command: "CONN" }), "temporary")
+})
+
 const THROTTLES: Throttle[] = [
     { perSecond: 25 },
     { perSecond: 25, at: "MAIL", windowMs: 1000, reply: "421 4.4.2 Message submission rate exceeded" },

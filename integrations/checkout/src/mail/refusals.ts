@@ -19,7 +19,10 @@ const UNKNOWN_TEXT = [
 ]
 
 export function classifyRefusal(error: unknown): Refusal {
-    const { command, responseCode = 0, response = "" } = error as { command?: string, responseCode?: number, response?: string }
+    const { code, command, responseCode = 0, response = "" } =
+        error as { code?: string, command?: string, responseCode?: number, response?: string }
+    // A server closes the connection after a 421, and the library's pool may have given it the next mail already.
+    if (code === "ECONNECTION" && command === undefined) return "throttled"
     // The reply can quote the address, which must not be read as the server's words.
     const text = response.replace(/\S+@\S+/g, "")
     const status = /^\d+[ -]#?[45]\.(\d+\.\d+)\b/.exec(text)?.[1] ?? ""
