@@ -44,7 +44,7 @@ test("only a reply that says so means an unknown recipient", () => {
     }
 })
 
-test("a mail keeps its place if the pool has given it a connection that was closing", () => {
+test("a mail keeps its place if the server ends a reused connection before it is sent", () => {
     assert.equal(classifyRefusal({ code: "ECONNECTION" }), "throttled")
     assert.equal(classifyRefusal({ code: "ECONNECTION", command: "CONN" }), "temporary")
 })

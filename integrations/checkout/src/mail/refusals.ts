@@ -21,7 +21,7 @@ const UNKNOWN_TEXT = [
 export function classifyRefusal(error: unknown): Refusal {
     const { code, command, responseCode = 0, response = "" } =
         error as { code?: string, command?: string, responseCode?: number, response?: string }
-    // A server closes the connection after a 421, and the library's pool may have given it the next mail already.
+    // The library's pool reports a 421 on a reused connection like this, without the reply. Nothing has been sent then.
     if (code === "ECONNECTION" && command === undefined) return "throttled"
     // The reply can quote the address, which must not be read as the server's words.
     const text = response.replace(/\S+@\S+/g, "")
