@@ -87,7 +87,7 @@ operator: shard list
 operator: order prune --older-than 1h --dry-run
 """
 # They use a file or the database, or are documented for an admin credential, which may do everything.
-WITHOUT_ROLE = ("audit", "demo", "key", "migrate", "outbox", "setup", "webhook", "sale verify-draw")
+WITHOUT_ROLE = ("audit", "demo", "key", "migrate", "outbox", "recover", "setup", "webhook", "sale verify-draw")
 
 
 def check_guides_are_covered():
