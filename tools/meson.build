@@ -2,6 +2,9 @@
 subdir('bench')
 subdir('sheet')
 subdir('ctl')
+if get_option('tests')
+  subdir('docs')
+endif
 
 # The fault tool and the local cluster of `holdfastctl demo` are Python. In the build directory, a link is where
 # holdfastctl and holdfast-bench look for each.

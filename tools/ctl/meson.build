@@ -205,8 +205,5 @@ if not get_option('tests')
   subdir_done()
 endif
 
-# docs/reference/cli.md is printed from the command table; a test compares them.
+# docs/reference/cli.md is printed from the command table: see tools/docs.
 write_pages = executable('write_pages', 'help/write_pages.c', dependencies: ctl_dep)
-cli_page = files('../../docs/reference/cli.md')
-run_target('ctl-docs', command: ['sh', '-c', '"$0" > "$1"', write_pages, cli_page])
-test('ctl-docs', find_program('sh'), args: ['-c', '"$0" | diff "$1" - || { echo "ninja ctl-docs writes it"; exit 1; }', write_pages, cli_page], suite: 'unit')

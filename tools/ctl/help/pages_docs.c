@@ -93,7 +93,7 @@ static void md_command(struct text *t, const struct ctl_command *c)
 static const char introduction[] =
     "# holdfastctl\n\n"
     "<!-- Generated from the command table (tools/ctl/core/commands.c) by `ninja -C build "
-    "ctl-docs`. -->\n\n"
+    "reference`. -->\n\n"
     "The command-line client for a holdfast cluster. This page describes every command, option and "
     "exit status. `holdfastctl COMMAND --help` prints the same description for one command. The "
     "fault injection tool, `holdfast-chaos`, has [its own reference](cli-chaos.md).\n\n"
