@@ -3,7 +3,7 @@
 
 Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 
-- docs/reference/failure-matrix.md: each row of a table names a test as `FILE:CASE`, and each such case is defined in that
+- docs/reference/failure-matrix.md: each row has a test in tests/failure_matrix.toml, and each `FILE:CASE` is defined in that
   file (a function, `Class.method`, or a name that the file quotes); problem codes are those of proto/problem/refusals.py.
 - docs/reference/problems.md: each of those problems has a section with its status, its code and its fields, and no other
   section has a heading in lower case.
@@ -21,9 +21,11 @@ import pathlib
 import re
 import runpy
 import sys
+import tomllib
 
 MATRIX, PROBLEMS = pathlib.Path("docs/reference/failure-matrix.md"), pathlib.Path("docs/reference/problems.md")
-CASE = re.compile(r"`(tests/[\w./-]+):([\w.]+)`")
+MATRIX_TESTS = pathlib.Path("tests/failure_matrix.toml")
+LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 METRIC = re.compile(r"\bholdfast_[a-z0-9_]+\b")
 CODE = re.compile(r"\b(?:4\d\d|5\d\d) `([A-Z_]+)`")
 COMMAND = re.compile(r"holdfastctl ([a-z]+)(?: ([a-z][a-z-]+))?")
@@ -64,21 +66,31 @@ def problem_types(root):
     yield from (f"{PROBLEMS}: there is no problem {slug}" for slug in sections if slug.islower())
 
 
+def matrix_tests(root, lines):
+    tests = tomllib.loads((root / MATRIX_TESTS).read_text())
+    for number, line in rows(lines):
+        fault = LINK.sub(r"\1", line.split("|")[1].strip())
+        named = tests.pop(fault, [])
+        if not named:
+            yield f"{MATRIX}:{number}: {MATRIX_TESTS} names no test for this row"
+        for test in named:
+            file, _, case = test.partition(":")
+            if not (root / file).is_file():
+                yield f"{MATRIX_TESTS}: no file {file}"
+            elif not case and not file.endswith(".scenario"):
+                yield f"{MATRIX_TESTS}: name a case of {file}"
+            elif case and not defined((root / file).read_text(), case):
+                yield f"{MATRIX_TESTS}: {file} has no case {case}"
+    yield from (f"{MATRIX_TESTS}: the matrix has no row {fault!r}" for fault in tests)
+
+
 def matrix(root):
     if not (root / MATRIX).exists():
         return
     lines = (root / MATRIX).read_text().splitlines()
     codes = {p.code for p in problems(root)}
-    for number, line in rows(lines):
-        if not CASE.search(line):
-            yield f"{MATRIX}:{number}: this row names no test"
+    yield from matrix_tests(root, lines)
     for number, line in enumerate(lines, 1):
-        for file, case in CASE.findall(line):
-            path = root / file
-            if not path.exists():
-                yield f"{MATRIX}:{number}: no file {file}"
-            elif not defined(path.read_text(), case):
-                yield f"{MATRIX}:{number}: {file} has no case {case}"
         for code in CODE.findall(line):
             if code not in codes:
                 yield f"{MATRIX}:{number}: no problem has the code {code}"

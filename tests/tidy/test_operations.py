@@ -6,9 +6,10 @@ import sys
 import tempfile
 
 CHECK = pathlib.Path(__file__).with_name("operations.py")
-HEAD = "| fault | clients | tests |\n|---|---|---|\n"
-GOOD = HEAD + "| killed | 503 `NO_LEADER` | `tests/a.py:test_kill` `tests/a.py:Nodes.test_x` `tests/a.c:test_c` |\n"
-FILES = {"docs/reference/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
+GOOD = "| fault | clients |\n|---|---|\n| [killed](a.md) | 503 `NO_LEADER` |\n"
+TESTS = 'killed = ["tests/a.py:test_kill", "tests/a.py:Nodes.test_x", "tests/a.c:test_c", "tests/a.scenario"]\n'
+FILES = {"tests/failure_matrix.toml": TESTS, "tests/a.scenario": "",
+         "docs/reference/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
          "proto/problem/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER', status=503, "
                               "slug='no-leader', fields=[P(name='retry_after_ms')])]\n",
          "server/health/status.c": '"holdfast_has_leader"\n',
@@ -24,6 +25,10 @@ RULE = """groups:
 TABLE = "| alert | when | page |\n|---|---|---|\n| `HoldfastSlow` | p99 above 20 ms in 10 min, for 5 min (`phase` 4) | 9 |\n"
 
 
+def matrix(tests, page=GOOD):
+    return {"docs/reference/failure-matrix.md": page, "tests/failure_matrix.toml": tests}
+
+
 def alert(table, rule=RULE):
     return {"docs/operations/monitoring.md": table, "packaging/examples/prometheus/holdfast.rules.yml": rule}
 
@@ -37,11 +42,14 @@ def roles(who="user (own), viewer", listed="`admin` `viewer`", key="admin\\|view
 
 CASES = [
     ("good", {"docs/reference/failure-matrix.md": GOOD, "docs/operations/a.md": "`holdfastctl member list` `holdfast_has_leader`\n"}, None),
-    ("row", {"docs/reference/failure-matrix.md": HEAD + "| killed | 503 `NO_LEADER` | none |\n"}, "names no test"),
-    ("file", {"docs/reference/failure-matrix.md": HEAD + "| x | y | `tests/b.py:test_kill` |\n"}, "no file tests/b.py"),
-    ("case", {"docs/reference/failure-matrix.md": HEAD + "| x | y | `tests/a.py:test_lost` |\n"}, "has no case test_lost"),
-    ("called, not defined", {"docs/reference/failure-matrix.md": HEAD + "| x | y | `tests/a.py:test_y` |\n", "tests/a.py": "test_y()\n"},
-     "has no case test_y"),
+    ("row", matrix(TESTS, GOOD + "| frozen | nothing |\n"), "names no test"),
+    ("empty list of tests", matrix("killed = []"), "names no test"),
+    ("tests without a row", matrix(TESTS + 'frozen = ["tests/a.c:test_c"]'), "has no row 'frozen'"),
+    ("file", matrix('killed = ["tests/b.py:test_kill"]'), "no file tests/b.py"),
+    ("scenario", matrix('killed = ["tests/b.scenario"]'), "no file tests/b.scenario"),
+    ("file without a case", matrix('killed = ["tests/a.py"]'), "name a case of tests/a.py"),
+    ("case", matrix('killed = ["tests/a.py:test_lost"]'), "has no case test_lost"),
+    ("called, not defined", {**matrix('killed = ["tests/a.py:test_y"]'), "tests/a.py": "test_y()\n"}, "has no case test_y"),
     ("code", {"docs/reference/failure-matrix.md": GOOD.replace("NO_LEADER", "NO_IDEA")}, "no problem has the code NO_IDEA"),
     ("problem", {"docs/reference/problems.md": PROBLEM}, None),
     ("problem of another status", {"docs/reference/problems.md": PROBLEM.replace("503", "409")}, "no section no-leader that begins with 503"),
