@@ -38,7 +38,7 @@ static const struct option table[] = {
     {"postgres-url-file", 0, OPTION_TEXT, &given.postgres_url_file, NULL, "FILE",
      "file that contains the database URL; only this user should be able to read it", 0, 0},
     {"listen", 'l', OPTION_TEXT, &given.listen, "127.0.0.1:8090", "ADDR",
-     "address that serves /metrics, /livez and /readyz", 0, 0},
+     "address that serves /metrics, /livez, /readyz and /version", 0, 0},
     {"source", 0, OPTION_TEXT, &given.source, SINK_SOURCE, "URI",
      "ce-source attribute of all events; use it to tell clusters apart", 0, 0},
     {"ca-file", 0, OPTION_TEXT, &given.ca_file, NULL, "FILE",

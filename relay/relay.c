@@ -219,19 +219,26 @@ static const struct {
 } families[FAMILIES] = {
     [PENDING] =
         {"holdfast_outbox_pending", "gauge",
-         "Estimated number of events not yet sent to the sink, excluding those it refused."},
+         "Events not yet sent to the sink, excluding those it refused. This is an estimate, which "
+         "assumes that events are spread evenly over the shards. Labels: sink."},
     [OLDEST] = {"holdfast_outbox_oldest_seconds", "gauge",
-                "Age of the oldest event not yet sent; 0 if there is none."},
+                "Age of the oldest event not yet sent; 0 if there is none. Labels: sink."},
     [UNDELIVERED] = {"holdfast_outbox_undelivered", "gauge",
-                     "Events that were refused (retry, dead) or wait behind one (waiting)."},
-    [DELIVERIES] = {"holdfast_outbox_deliveries_total", "counter", "Delivery attempts by outcome."},
+                     "Events that were refused (retry, dead) or wait behind one (waiting). Labels: "
+                     "sink, state."},
+    [DELIVERIES] =
+        {"holdfast_outbox_deliveries_total", "counter",
+         "Delivery attempts. Labels: sink, result (delivered, refused, away if the sink asked to "
+         "wait, silent if it was not reached or timed out, gone after status 410)."},
     [DURATION] = {"holdfast_outbox_delivery_duration_seconds", "histogram",
-                  "Time from sending an event to the sink's response."},
+                  "Time from sending an event to the sink's response. Labels: sink."},
     [SERVING] = {"holdfast_outbox_serving", "gauge",
-                 "1: this relay serves the sink; 0: another relay does, or none."},
-    [AWAY] = {"holdfast_outbox_away", "gauge", "1: the sink is unavailable, and its events wait."},
-    [ENABLED] = {"holdfast_outbox_enabled", "gauge",
-                 "0: deliveries were disabled by an operator or by the sink (410 Gone)."},
+                 "1 while this relay serves the sink. Labels: sink."},
+    [AWAY] = {"holdfast_outbox_away", "gauge",
+              "1 while the sink is unavailable and its events wait. Labels: sink."},
+    [ENABLED] =
+        {"holdfast_outbox_enabled", "gauge",
+         "0 if an operator or the sink itself (410 Gone) disabled deliveries. Labels: sink."},
 };
 
 static void write_sink(struct text texts[static FAMILIES], const struct served *s)

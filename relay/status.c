@@ -10,7 +10,8 @@
 static void write_metrics_cb(void *ctx, struct text *t)
 {
     struct relay *r = ctx;
-    metrics_family(t, "holdfast_build_info", "gauge", "Version.");
+    metrics_family(t, "holdfast_build_info", "gauge",
+                   "Always 1; the labels identify the build. Labels: version.");
     metrics_sample_u64(t, "holdfast_build_info", "version=\"" HOLDFAST_VERSION "\"", 1);
     relay_write_metrics(r, t);
     metrics_process(t);

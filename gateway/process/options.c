@@ -138,7 +138,7 @@ static const struct option table[] = {
     {"drain-delay", 0, OPTION_DURATION, &given.drain_delay_ms, "0s", "TIME",
      "after SIGTERM, report \"not ready\" but keep accepting requests for this long", 0, 600000},
     {"drain-timeout", 0, OPTION_DURATION, &given.drain_timeout_ms, "30s", "TIME",
-     "maximum time from SIGTERM until the process exits", 1, 3600000},
+     "maximum time after --drain-delay until the process exits", 1, 3600000},
     {"access-log", 0, OPTION_TEXT, &given.access_log.path, NULL, "FILE",
      "write one line per request to this file; - means standard output", 0, 0},
     {"access-log-format", 0, OPTION_TEXT, &given.access_log_format, "json", "FORMAT",

@@ -160,7 +160,9 @@ void backup_source_write_metrics(const struct backup_source *b, struct text *t)
                    "When the newest verified snapshot was saved; 0: none is verified.",
                    (double)s.verified_ms / 1e3);
     const char *name = "holdfast_backup_problem";
-    metrics_family(t, name, "gauge", "1 while the backup has this problem.");
+    metrics_family(t, "holdfast_backup_problem", "gauge",
+                   "1 while the backup has this problem. Labels: problem (unverified, gap, or "
+                   "database if it lacks a dump of PostgreSQL).");
     metrics_sample_u64(t, name, "problem=\"unverified\"", s.unverified != 0);
     metrics_sample_u64(t, name, "problem=\"gap\"", s.gap != 0);
     metrics_sample_u64(t, name, "problem=\"database\"", s.lacks_database != 0);

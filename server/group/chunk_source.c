@@ -239,6 +239,6 @@ void chunk_source_write_metrics(const struct chunk_source *c, struct text *t)
 {
     metrics_single(t, "holdfast_catch_up_sent_bytes_total", "counter",
                    "Bytes of checkpoints sent to peers and tools.", (double)c->bytes_total);
-    metrics_single(t, "holdfast_catch_up_waiting", "gauge", "Chunks requested and not yet sent.",
-                   (double)c->count);
+    metrics_single(t, "holdfast_catch_up_waiting", "gauge",
+                   "Checkpoint chunks that were requested and not yet sent.", (double)c->count);
 }

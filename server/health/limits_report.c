@@ -109,11 +109,13 @@ void limits_report_write_lines(const struct engine *e, struct text *lines)
 void limits_report_write_metrics(const struct engine *e, struct text *t)
 {
     static const struct {
-        const char *name, *help;
+        const char *name, *type, *help;
     } families[] = {
-        {"holdfast_limit_used", "How much of each limit of the cluster is used."},
-        {"holdfast_limit_max", "Maximum of each limit of the cluster."},
-        {"holdfast_limit_level", "State of each limit: 0 not near, 1 nearly reached, 2 reached."},
+        {"holdfast_limit_used", "gauge",
+         "How much of each limit of the cluster is used. Labels: limit."},
+        {"holdfast_limit_max", "gauge", "Maximum of each limit of the cluster. Labels: limit."},
+        {"holdfast_limit_level", "gauge",
+         "State of each limit: 0 not near, 1 nearly reached, 2 reached. Labels: limit."},
     };
     struct limit_use uses[LIMITS_COUNT];
     if (!engine_initialized(e)) {
@@ -121,7 +123,7 @@ void limits_report_write_metrics(const struct engine *e, struct text *t)
     }
     engine_read_limits(e, uses);
     for (size_t f = 0; f < ARRAY_COUNT(families); f++) {
-        metrics_family(t, families[f].name, "gauge", families[f].help);
+        metrics_family(t, families[f].name, families[f].type, families[f].help);
         for (size_t i = 0; i < LIMITS_COUNT; i++) {
             const uint64_t values[] = {uses[i].used, uses[i].max, uses[i].level};
             char labels[64];

@@ -185,7 +185,7 @@ static void write_raft(const struct group *g, struct text *t)
           g->role == REPLICA_LEADER && g->ready);
     gauge(t, "holdfast_refilling",
           "1 while this node catches up after losing its disk and does not vote.", info.refilling);
-    gauge(t, "holdfast_raft_term", "Current term.", info.term);
+    gauge(t, "holdfast_raft_term", "Current Raft term.", info.term);
     gauge(t, "holdfast_raft_commit_index", "Committed log index.", info.commit_index);
     gauge(t, "holdfast_raft_applied_index", "Applied log index.", info.applied_index);
     gauge(t, "holdfast_raft_log_segments", "Number of log files.", info.log_segments);
@@ -198,7 +198,8 @@ static void write_raft(const struct group *g, struct text *t)
         metrics_histogram_seconds(t, "holdfast_append_duration_seconds", NULL, info.append_ns);
     }
     metrics_family(t, "holdfast_peer_lag_entries", "gauge",
-                   "Entries a peer is behind, on the leader.");
+                   "Log entries by which a node is behind; only the leader reports it. Labels: "
+                   "peer (a node ID).");
     for (size_t i = 0; i < info.peers_count && g->role == REPLICA_LEADER; i++) {
         const struct replica_peer_info *p = &info.peers[i];
         snprintf(labels, sizeof labels, "peer=\"%llu\"", (unsigned long long)p->member.id);
@@ -214,7 +215,8 @@ static void write_submits(const struct group *g, struct text *t)
     static const double quantiles[] = {0.5, 0.9, 0.99};
     const struct submit_queue_stats *s = submit_queue_stats(g->queue);
     const char *name = "holdfast_proposals_total";
-    metrics_family(t, name, "counter", "Commands by outcome.");
+    metrics_family(t, "holdfast_proposals_total", "counter",
+                   "Commands by outcome. Labels: result (ok, unknown, not_leader, busy).");
     metrics_sample_u64(t, name, "result=\"ok\"", s->ok_total);
     metrics_sample_u64(t, name, "result=\"unknown\"", s->unknown_total);
     metrics_sample_u64(t, name, "result=\"not_leader\"", s->not_leader_total);
@@ -243,7 +245,8 @@ static void write_engine(const struct group *g, struct text *t)
     char labels[96];
     engine_get_stats(g->engine, &s);
     metrics_family(t, "holdfast_orders_total", "counter",
-                   "Commands applied since this node started, by result of the engine.");
+                   "Commands of all kinds, not only orders, applied since this node started. "
+                   "Labels: result (OK or a refusal code).");
     for (uint32_t r = 0; r <= RESULT_MAX; r++) {
         snprintf(labels, sizeof labels, "result=\"%s\"", result_code((enum result)r));
         metrics_sample_u64(t, "holdfast_orders_total", labels, s.results[r]);
@@ -268,7 +271,7 @@ static void write_engine(const struct group *g, struct text *t)
     gauge(t, "holdfast_skus_max", "Maximum number of SKUs ever created; 0 if not yet known.",
           limits.skus_max);
     gauge(t, "holdfast_users", "Users in memory.", s.users);
-    gauge(t, "holdfast_eligibilities", "Eligibilities.", s.eligibilities);
+    gauge(t, "holdfast_eligibilities", "Eligibilities in memory.", s.eligibilities);
     gauge(t, "holdfast_leases", "Leases held.", s.leases);
     gauge(t, "holdfast_denials", "Users on the denylist.", s.denials);
     gauge(t, "holdfast_persist_lag_events", "Events not yet in PostgreSQL.", s.events);
@@ -281,7 +284,9 @@ static void write_stock(const struct group *g, struct text *t)
     struct sku_view views[64];
     uint64_t cursor = 0;
     size_t total = 0;
-    metrics_family(t, "holdfast_stock_units", "gauge", "Units by SKU and state.");
+    metrics_family(t, "holdfast_stock_units", "gauge",
+                   "Units of the first 1000 SKUs, except those with parts. Labels: sku, state "
+                   "(available, reserved, sold).");
     do {
         size_t count = engine_list_skus(g->engine, &cursor, views, ARRAY_COUNT(views));
         for (size_t i = 0; i < count && total < METRIC_SKUS_MAX; i++, total++) {
@@ -306,17 +311,19 @@ static void write_installs(const struct group *g, struct text *t)
     const struct install_figures *f = installs_figures(g->installs);
     installs_get_progress(g->installs, &p);
     counter(t, "holdfast_installs_total", "Checkpoints installed from a peer.", f->done_total);
-    counter(t, "holdfast_installs_resumed_total", "Installs that continued an interrupted one.",
-            f->resumed_total);
+    counter(t, "holdfast_installs_resumed_total",
+            "Checkpoint transfers that continued an interrupted one.", f->resumed_total);
     counter(t, "holdfast_installs_failed_total",
-            "Installs that were interrupted or invalid; the leader retries them.", f->failed_total);
+            "Checkpoint transfers that were interrupted or invalid; the leader retries them.",
+            f->failed_total);
     counter(t, "holdfast_install_bytes_total", "Bytes of checkpoints pulled from peers.",
             f->bytes_total);
-    gauge(t, "holdfast_install_blocks", "Blocks received by the current install.", p.blocks);
-    gauge(t, "holdfast_install_blocks_expected", "Blocks in the checkpoint of the current install.",
+    gauge(t, "holdfast_install_blocks", "Blocks received in the current checkpoint transfer.",
+          p.blocks);
+    gauge(t, "holdfast_install_blocks_expected", "Total blocks of the current checkpoint transfer.",
           p.blocks_total);
     metrics_single(t, "holdfast_install_bytes_per_second", "gauge",
-                   "Rate of the current install since it started or continued.",
+                   "Rate of the current checkpoint transfer since it started or continued.",
                    p.bytes_per_second);
     chunk_source_write_metrics(g->chunks, t);
 }
@@ -373,8 +380,10 @@ static void write_disk(struct node *n, struct text *t)
 static void write_recalls(const struct group *g, struct text *t)
 {
     const struct recall_figures *f = recalls_figures(g->recalls);
-    metrics_family(t, "holdfast_recalls_total", "counter",
-                   "Archived orders loaded from PostgreSQL because a command refers to them.");
+    metrics_family(
+        t, "holdfast_recalls_total", "counter",
+        "Archived orders loaded from PostgreSQL because a command refers to them. Labels: outcome "
+        "(recalled, absent, refused, or away if PostgreSQL was unavailable).");
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"recalled\"", f->recalled_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"absent\"", f->absent_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"away\"", f->away_total);
@@ -389,7 +398,8 @@ static void write_process(struct node *n, struct text *t)
              "version=\"" HOLDFAST_VERSION "\",program=\"holdfastd\","
              "cluster=\"%s\"",
              cluster);
-    metrics_family(t, "holdfast_build_info", "gauge", "Version.");
+    metrics_family(t, "holdfast_build_info", "gauge",
+                   "Always 1; the labels identify the build. Labels: version, program, cluster.");
     metrics_sample_u64(t, "holdfast_build_info", labels, 1);
     gauge(t, "holdfast_format", "Data format of the cluster; 0 if this node has no state yet.",
           engine_format(n->group->engine));
@@ -413,7 +423,8 @@ static void write_startup(struct node *n, struct text *t)
           "0 serving, 1 loading the checkpoint, 2 replaying the log, 3 installing a checkpoint "
           "from a peer, 4 waiting for a cluster to start.",
           p.phase);
-    metrics_single(t, "holdfast_startup_progress_ratio", "gauge", "Progress of the startup phase.",
+    metrics_single(t, "holdfast_startup_progress_ratio", "gauge",
+                   "Progress of the startup phase, from 0 to 1.",
                    p.total > 0 ? (double)p.done / (double)p.total : p.phase == 0);
 }
 
@@ -424,7 +435,7 @@ void metrics_write(struct node *n, struct text *t)
     write_startup(n, t);
     if (start_is_loading(n->start)) { /* of the rest what alerts are made of */
         gauge(t, "holdfast_has_leader", "1 when a leader is known.", 0);
-        gauge(t, "holdfast_is_leader", "1 when this node leads and serves.", 0);
+        gauge(t, "holdfast_is_leader", "1 when this node is the leader and serves requests.", 0);
         gauge(t, "holdfast_refilling",
               "1 while this node catches up after losing its disk and does not vote.",
               start_refills(n->start));

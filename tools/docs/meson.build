@@ -1,7 +1,18 @@
 # The generated pages of docs/reference, and for each the command that prints it.
 # `ninja reference` rewrites all of them, and the test reference-NAME fails when a page is stale.
 python = find_program('python3')
+
+option_printers = []
+foreach daemon : [[holdfastd, server_dep], [holdfast_gateway, gateway_dep], [holdfast_relay, relay_dep]]
+  option_printers += executable('options-of-' + daemon[0].name(), 'print_options.c',
+    objects: daemon[0].extract_all_objects(recursive: false), dependencies: daemon[1], link_args: '-Wl,--wrap=options_parse')
+endforeach
+
 reference_pages = {
+  'options': [files('options_page.py'), option_printers],
+  'metrics': [files('metrics_page.py'), meson.project_source_root()],
+  'events': [files('events_page.py'), api_files[2], files('../../engine/state/event_kind.c')],
+  'sql-columns': [files('sql_columns_page.py', '../../storage/postgres/schema/schema.sql')],
   'cli': [write_pages],
 }
 

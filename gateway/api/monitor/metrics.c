@@ -46,9 +46,12 @@ static void write_routes(const struct board *b, struct text *t)
     char route[96], labels[128];
     struct text durations = TEXT_INIT;
     struct route_stats sum;
-    metrics_family(t, "holdfast_http_requests_total", "counter", "Responses by route and status.");
-    metrics_family(&durations, "holdfast_http_request_duration_seconds", "histogram",
-                   "Time from the first byte of a request until its response is ready.");
+    metrics_family(t, "holdfast_http_requests_total", "counter",
+                   "HTTP responses. Labels: route (method and path pattern, forward or none), code "
+                   "(the HTTP status).");
+    metrics_family(
+        &durations, "holdfast_http_request_duration_seconds", "histogram",
+        "Time from the first byte of a request until its response is ready. Labels: route.");
     for (size_t i = 0; i <= ROUTE_NUMBER_FORWARD; i++) {
         board_sum_route(b, i, &sum);
         route_label(i, route, sizeof route);
@@ -87,7 +90,8 @@ static void write_connections(const struct figures *f, struct text *t)
     metrics_single(t, "holdfast_http_buffered_bytes", "gauge",
                    "Memory that counts against buffers-max.", (double)f->gauges.buffered_size);
     metrics_family(t, "holdfast_http_requests_admitted", "gauge",
-                   "Requests that hold a slot, by class.");
+                   "Requests that count against requests-max. Labels: class (orders, reads, waits, "
+                   "forward, forward_events, files, service).");
     for (int c = 0; c < CLASSES; c++) {
         snprintf(labels, sizeof labels, "class=\"%s\"", request_class_name((enum request_class)c));
         metrics_sample_u64(t, "holdfast_http_requests_admitted", labels, f->gauges.admitted[c]);
@@ -95,7 +99,8 @@ static void write_connections(const struct figures *f, struct text *t)
     metrics_single(t, "holdfast_sale_listeners", "gauge", "Open event streams of sales.",
                    (double)f->gauges.sale_listeners);
     metrics_family(t, "holdfast_http_connections_closed_total", "counter",
-                   "Closed connections, by reason.");
+                   "Closed connections. Labels: reason (caller, lost, answered, stopping, or a "
+                   "value of the access log's closed field).");
     for (int why = 0; why < HTTP_ENDS; why++) {
         snprintf(labels, sizeof labels, "reason=\"%s\"", http_end_name((enum http_end)why));
         metrics_sample_u64(t, "holdfast_http_connections_closed_total", labels,
@@ -115,7 +120,9 @@ static void write_connections(const struct figures *f, struct text *t)
                    "Requests that were malformed or incomplete.",
                    (double)f->counters.requests_refused);
     metrics_family(t, "holdfast_shed_total", "counter",
-                   "Requests refused because a limit was reached.");
+                   "Requests refused because a limit was reached. Labels: reason (connections, "
+                   "requests, buffers or queue for the -max option of that name; class or client "
+                   "for a fair share; rate).");
     for (size_t i = 0; i < ARRAY_COUNT(shed); i++) {
         snprintf(labels, sizeof labels, "reason=\"%s\"", shed[i].reason);
         metrics_sample_u64(t, "holdfast_shed_total", labels, shed[i].count);
@@ -138,7 +145,8 @@ static void write_tls(const struct gateway *g, const struct figures *f, struct t
     metrics_single(t, "holdfast_tls_certificate_reload_failed", "gauge",
                    "1 when the certificate's files have changed and cannot be used.",
                    tls_server_reload_failed(s->tls) || g->board->certificate_failed ? 1 : 0);
-    metrics_family(t, "holdfast_tls_handshakes_total", "counter", "Completed TLS handshakes.");
+    metrics_family(t, "holdfast_tls_handshakes_total", "counter",
+                   "Completed TLS handshakes. Labels: kind (full, resumed).");
     metrics_sample_u64(t, "holdfast_tls_handshakes_total", "kind=\"full\"",
                        f->counters.handshakes_done[0]);
     metrics_sample_u64(t, "holdfast_tls_handshakes_total", "kind=\"resumed\"",
@@ -171,7 +179,8 @@ static void write_orders(const struct figures *f, struct text *t)
 {
     char labels[64];
     metrics_family(t, "holdfast_orders_total", "counter",
-                   "Responses to order requests by result, including replays.");
+                   "Responses to order requests by result, including replays. Labels: result (OK "
+                   "or a refusal code).");
     for (int r = 0; r <= RESULT_MAX; r++) {
         if (f->counters.orders[r] != 0) {
             snprintf(labels, sizeof labels, "result=\"%s\"", result_code((enum result)r));
@@ -179,7 +188,8 @@ static void write_orders(const struct figures *f, struct text *t)
         }
     }
     metrics_family(t, "holdfast_payment_events_total", "counter",
-                   "Signed payment events by outcome, including duplicates.");
+                   "Signed payment events by outcome, including duplicates. Labels: outcome (paid, "
+                   "refund_due, rejected, unmatched, ignored, refunded, pending, failed).");
     for (int o = 0; o < PAYMENT_OUTCOMES; o++) {
         snprintf(labels, sizeof labels, "outcome=\"%s\"",
                  payment_outcome_name((enum payment_outcome)o));
@@ -228,7 +238,8 @@ void metrics_get(struct exchange *x)
     struct figures sum;
     board_report(x->gateway);
     board_sum(x->gateway->board, &sum);
-    metrics_family(&t, "holdfast_build_info", "gauge", "Version.");
+    metrics_family(&t, "holdfast_build_info", "gauge",
+                   "Always 1; the labels identify the build. Labels: version, program.");
     metrics_sample_u64(&t, "holdfast_build_info",
                        "version=\"" HOLDFAST_VERSION "\",program=\"holdfast-gateway\"", 1);
     write_routes(x->gateway->board, &t);

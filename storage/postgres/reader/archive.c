@@ -288,13 +288,15 @@ void archive_write_metrics(const struct archive *a, struct text *t)
     }
     metrics_single(t, "holdfast_archive_away", "gauge",
                    "1 while archived orders cannot be read from PostgreSQL.", away);
-    metrics_family(t, "holdfast_archive_failures_total", "counter",
-                   "Reads of archived orders that PostgreSQL did not answer.");
+    metrics_family(
+        t, "holdfast_archive_failures_total", "counter",
+        "Reads of archived orders that PostgreSQL did not answer. Labels: kind (order, list).");
     for (int kind = 0; kind < KINDS; kind++) {
         metrics_sample_u64(t, "holdfast_archive_failures_total", labels[kind], a->away[kind]);
     }
     metrics_family(t, "holdfast_archive_read_duration_seconds", "histogram",
-                   "Duration of reads of archived orders, including the wait for the connection.");
+                   "Duration of reads of archived orders, including the wait for the connection. "
+                   "Labels: kind (order, list).");
     for (int kind = 0; kind < KINDS; kind++) {
         metrics_histogram_seconds(t, "holdfast_archive_read_duration_seconds", labels[kind],
                                   &a->answered_ns[kind]);

@@ -1,4 +1,5 @@
--- The schema of every database. docs/reference/sql-schema.md describes each table; docs/internals/adr/0006-persister.md tells why it looks like this.
+-- The schema of every database. The comments on tables and columns are published as docs/reference/sql-columns.md.
+-- docs/internals/adr/0006-persister.md tells why it looks like this.
 -- Runs in one transaction, in a new database and in one of an earlier release, so each statement leaves alone what is there; a
 -- table that is there gets its newer columns from older.sql.
 --
@@ -11,318 +12,349 @@ DO $$ BEGIN
 EXCEPTION WHEN duplicate_object THEN NULL;
 END $$;
 
--- Whose rows these are. One row, written by the first persister that comes.
+-- One row that identifies the cluster whose data this is. The first leader that connects writes it.
 CREATE TABLE IF NOT EXISTS holdfast.cluster (
-    only_row   boolean PRIMARY KEY DEFAULT true CHECK (only_row),
-    cluster_id uuid NOT NULL,
-    shards     integer NOT NULL CHECK (shards BETWEEN 1 AND 1024),
-    created_at timestamptz NOT NULL DEFAULT now(),
-    -- When this database was found to have lost data. Only PostgreSQL stores the sinks, so nobody can write them again.
-    -- NULL once an operator has checked them.
-    sinks_suspect_since timestamptz
+    only_row   boolean PRIMARY KEY DEFAULT true CHECK (only_row), -- Always true.
+    cluster_id uuid NOT NULL,       -- The cluster's ID.
+    shards     integer NOT NULL CHECK (shards BETWEEN 1 AND 1024), -- The number of shards.
+    created_at timestamptz NOT NULL DEFAULT now(), -- When the row was written.
+    sinks_suspect_since timestamptz -- When this database was found to have lost data, so that sinks may be missing. Null once an
+                                    -- operator has checked them.
 );
 
--- Per shard: all its events up to `sequence` are in the tables below, written in the same transactions that moved it. `term` is the
--- fence: only the leader of this term may move it.
+-- One row per shard in this database, which shows how up to date it is. Each transaction writes its events and the watermark
+-- together.
 CREATE TABLE IF NOT EXISTS holdfast.watermark (
-    shard      integer PRIMARY KEY,
-    term       bigint NOT NULL,
-    sequence   bigint NOT NULL,
-    log_index  bigint NOT NULL,
-    updated_at timestamptz NOT NULL DEFAULT now()
+    shard      integer PRIMARY KEY, -- The shard.
+    term       bigint NOT NULL,     -- A fencing token: only the leader of this Raft term can advance the watermark.
+    sequence   bigint NOT NULL,     -- All events of the shard up to this one are in the tables. An idle shard catches up with the
+                                    -- others within two seconds.
+    log_index  bigint NOT NULL,     -- The log index of the last event.
+    updated_at timestamptz NOT NULL DEFAULT now() -- When the row was last written.
 ) WITH (fillfactor = 20); -- rewritten in place at every batch: room for HOT updates
 
--- Shards that were here and have left: nobody creates them here again.
+-- One row per shard that has moved to another server and must not be created here again.
 CREATE TABLE IF NOT EXISTS holdfast.moved_shards (
-    shard        integer PRIMARY KEY,
-    term         bigint NOT NULL,  -- its watermark when it left
-    sequence     bigint NOT NULL,
-    log_index    bigint NOT NULL,
-    gone_through bigint NOT NULL,  -- as in holdfast.pruned
-    target       text NOT NULL,    -- the name of the server that it left for
-    done         boolean NOT NULL DEFAULT false, -- it lies there, and nothing of it is left here
-    moved_at     timestamptz NOT NULL DEFAULT now()
+    shard        integer PRIMARY KEY,            -- The shard.
+    term         bigint NOT NULL,                -- The term of its watermark when it left.
+    sequence     bigint NOT NULL,                -- The sequence of that watermark.
+    log_index    bigint NOT NULL,                -- The log index of that watermark.
+    gone_through bigint NOT NULL,                -- As in `pruned`.
+    target       text NOT NULL,                  -- The name of the server that it moved to.
+    done         boolean NOT NULL DEFAULT false, -- False while the move is in progress and the rows are in tables named
+                                                 -- `moving_TABLE_SHARD`.
+    moved_at     timestamptz NOT NULL DEFAULT now() -- When the move began.
 );
 
 -- ---- Orders ----
 
+-- One row per order, in its current state.
 CREATE TABLE IF NOT EXISTS holdfast.orders (
-    id              bigint NOT NULL,
-    shard           integer NOT NULL,
+    id              bigint NOT NULL,           -- The order ID. `holdfast.order_id_text` converts it to the form of the API.
+    shard           integer NOT NULL,          -- The shard.
     status          holdfast.order_status NOT NULL,
-    version         bigint NOT NULL,
-    amount          bigint NOT NULL,
-    created_at      timestamptz NOT NULL,
-    pay_by          timestamptz NOT NULL,
-    changed_at      timestamptz NOT NULL,
-    created_index   bigint NOT NULL,
-    changed_index   bigint NOT NULL,
-    currency        text NOT NULL,
-    sale_id         text NOT NULL,
-    user_id         text NOT NULL,
-    restocked       boolean,         -- of the last refund: did the units go back on sale
-    reason          text,            -- of the last refund
-    refunded_amount bigint NOT NULL DEFAULT 0, -- of the amount
-    reference       text,            -- the shop's own name for the order
-    from_line       boolean,         -- an entry of the line of a sale became the order. NULL: as false
-    rehearsal       boolean NOT NULL DEFAULT false,
-    replaces        bigint,          -- id of the order in whose place this one came
-    replaced_by     bigint,          -- id of the one that came in its place
-    note            text,            -- what shop or buyer want to say about it
-    extras          jsonb,           -- [{"label": ..., "amount": ...}, ...], included in the amount. NULL: none
-    paid_with       bigint,          -- of an order that an exchange created: id of the one that has the payment
-    payment_pending boolean,         -- it is unpaid, and a payment is under way. NULL: as false
-    extras_version  bigint,          -- the version in which the shop last changed the amounts of the extras
-    exchanges_closed boolean,        -- its buyer cannot exchange it. NULL: as false
+                                               -- `pending_payment`, `paid`, `cancelled`, `expired`, `refund_due` or `refunded`.
+    version         bigint NOT NULL,           -- A number that increases with each change.
+    amount          bigint NOT NULL,           -- The sum of the order lines and the current extras. It is 0 if `paid_with` is
+                                               -- set.
+    created_at      timestamptz NOT NULL,      -- When the order was placed.
+    pay_by          timestamptz NOT NULL,      -- The payment deadline.
+    changed_at      timestamptz NOT NULL,      -- When the order last changed.
+    created_index   bigint NOT NULL,           -- The log index of the creation.
+    changed_index   bigint NOT NULL,           -- The log index of the last change.
+    currency        text NOT NULL,             -- The currency code.
+    sale_id         text NOT NULL,             -- The sale.
+    user_id         text NOT NULL,             -- The buyer.
+    restocked       boolean,                   -- Whether the last refund put the units back on sale.
+    reason          text,                      -- The reason for the last refund.
+    refunded_amount bigint NOT NULL DEFAULT 0, -- The part of `amount` that has been refunded.
+    reference       text,                      -- The shop's own order number.
+    from_line       boolean,                   -- True if the order came from the waiting line, otherwise false or null.
+    rehearsal       boolean NOT NULL DEFAULT false, -- True if the order was placed in a rehearsal and is not a real purchase.
+    replaces        bigint,                    -- The previous order, after a replacement, a partial cancellation or an exchange.
+    replaced_by     bigint,                    -- The next order. After several exchanges, the order that has the payment names
+                                               -- the newest one.
+    note            text,                      -- A note from the shop or the buyer.
+    extras          jsonb,                     -- Delivery, tax, fees and discounts as `[{"label", "amount"}]`, or null.
+    paid_with       bigint,                    -- The order that has the payment, if an exchange created this one. After a
+                                               -- hand-over, it can be in another shard.
+    payment_pending boolean,                   -- True while the order is unpaid and a payment is under way, otherwise null.
+    extras_version  bigint,                    -- The `version` in which the shop last changed the amounts of the extras. It needs
+                                               -- data format 6.
+    exchanges_closed boolean,                  -- True while the buyer cannot exchange the order, otherwise null.
     PRIMARY KEY (id, shard)
 ) PARTITION BY LIST (shard);
+-- The nodes use these indexes to read the orders of past sales.
 CREATE INDEX IF NOT EXISTS orders_user ON holdfast.orders (user_id, id);
 -- Partitions that are there get their parts of these from holdfast.build_index, so that nobody waits for all of them.
 CREATE INDEX IF NOT EXISTS orders_sale ON ONLY holdfast.orders (sale_id, id);
 CREATE INDEX IF NOT EXISTS orders_reference ON ONLY holdfast.orders (reference, id) WHERE reference IS NOT NULL;
 
+-- One row per order line. A SKU appears once per order.
 CREATE TABLE IF NOT EXISTS holdfast.order_lines (
-    order_id   bigint NOT NULL,
-    shard      integer NOT NULL,
-    line       smallint NOT NULL,  -- from 1
-    quantity   integer NOT NULL,
-    unit_price bigint NOT NULL,
-    sku        text NOT NULL,
-    refunded   integer NOT NULL DEFAULT 0, -- of the quantity
+    order_id   bigint NOT NULL,            -- The order.
+    shard      integer NOT NULL,           -- The shard.
+    line       smallint NOT NULL,          -- The position in the order, from 1.
+    quantity   integer NOT NULL,           -- The number of units ordered.
+    unit_price bigint NOT NULL,            -- The price of one unit, without extras.
+    sku        text NOT NULL,              -- The SKU that was ordered. PostgreSQL does not store the parts of a kit.
+    refunded   integer NOT NULL DEFAULT 0, -- How many of the units have been refunded or exchanged.
     PRIMARY KEY (order_id, line, shard)
 ) PARTITION BY LIST (shard);
 
+-- One row per eligibility of a user in a sale, in its current state.
 CREATE TABLE IF NOT EXISTS holdfast.eligibilities (
-    shard      integer NOT NULL,
-    granted    boolean NOT NULL,
-    sequence   bigint NOT NULL,    -- of the event that last changed it
-    log_index  bigint NOT NULL,
-    changed_at timestamptz NOT NULL,
-    sale_id    text NOT NULL,
-    user_id    text NOT NULL,
+    shard      integer NOT NULL,     -- The shard.
+    granted    boolean NOT NULL,     -- Whether the user has the eligibility now.
+    sequence   bigint NOT NULL,      -- The event that last changed it.
+    log_index  bigint NOT NULL,      -- The log index of the event.
+    changed_at timestamptz NOT NULL, -- When it last changed.
+    sale_id    text NOT NULL,        -- The sale.
+    user_id    text NOT NULL,        -- The buyer.
     PRIMARY KEY (user_id, sale_id, shard)
 ) PARTITION BY LIST (shard);
 
--- One row for each payment event that had an effect or has to be paid back.
+-- One row per reported payment that had an effect or must be returned.
 CREATE TABLE IF NOT EXISTS holdfast.payments (
-    sequence        bigint NOT NULL,
-    shard           integer NOT NULL,
-    order_id        bigint,
-    amount          bigint NOT NULL,   -- as reported by the payment platform
-    log_index       bigint NOT NULL,
-    received_at     timestamptz NOT NULL,
-    currency        text NOT NULL,
-    outcome         text NOT NULL,     -- 'paid', 'refund_due', 'rejected' or 'unmatched'
-    payment_id      text NOT NULL,     -- the platform's id of the payment, or of its event
-    reason          text,              -- of a rejection
-    event_id        text,              -- of the platform's event, if it is not the payment's id
-    paid_at         timestamptz,       -- when the money was sent, if the platform said so
-    returned_at     timestamptz,
-    returned_by     text,              -- 'corrected': it was reported anew, as another row
-    unreadable      text,              -- what the platform wrote, if it could not be read (docs/guides/payments.md)
-    refunded_amount bigint NOT NULL DEFAULT 0, -- of a payment that must be returned: how much went back
-    review_reason   text,              -- why it may have paid its order after all
+    sequence        bigint NOT NULL,           -- The event that recorded this row.
+    shard           integer NOT NULL,          -- The shard.
+    order_id        bigint,                    -- The order, or null if the report named none.
+    amount          bigint NOT NULL,           -- The amount as reported, or 0 if it could not be parsed.
+    log_index       bigint NOT NULL,           -- The log index of the event.
+    received_at     timestamptz NOT NULL,      -- When the payment was reported.
+    currency        text NOT NULL,             -- The currency as reported, or `XXX` if it could not be parsed.
+    outcome         text NOT NULL,             -- `paid`, or an outcome whose money must be returned: `refund_due` (too late),
+                                               -- `rejected` or `unmatched` (no such order).
+    payment_id      text NOT NULL,             -- The platform's ID of the payment, or else the webhook ID. It occurs again when a
+                                               -- report is corrected, or repeated after its idempotency window.
+    reason          text,                      -- Why the payment was rejected.
+    event_id        text,                      -- The webhook ID, if it differs from `payment_id`.
+    paid_at         timestamptz,               -- When the buyer paid, if the platform reported it.
+    returned_at     timestamptz,               -- When the payment was returned in full. It becomes null again if the refund fails
+                                               -- or is reversed.
+    returned_by     text,                      -- The name of an API key or in a credential; `holdfastctl:USER` with the cluster
+                                               -- key; `ctl` if `holdfastctl` refunded the order; `platform` for a refund at the
+                                               -- payment platform; or `corrected` if another row replaces this report.
+    unreadable      text,                      -- The original text of fields that could not be parsed.
+    refunded_amount bigint NOT NULL DEFAULT 0, -- How much of a payment to refund has been returned so far. Refunds of a `paid`
+                                               -- payment are recorded with its order instead.
+    review_reason   text,                      -- Why a payment to refund may have paid its order after all.
     PRIMARY KEY (sequence, shard)
 ) PARTITION BY LIST (shard);
 CREATE INDEX IF NOT EXISTS payments_order ON holdfast.payments (order_id);
 CREATE INDEX IF NOT EXISTS payments_payment ON holdfast.payments (payment_id);
 
--- Every single refund of an order.
+-- One row per full or partial refund, written in the same transaction as its order. An exchange has a row only if the new units
+-- are cheaper. A refund after an exchange has up to two rows: the money for the first order, and the units for the newest.
+-- Refunds whose events were pruned before a migration added this table are missing.
 CREATE TABLE IF NOT EXISTS holdfast.refunds (
-    order_id    bigint NOT NULL,
-    sequence    bigint NOT NULL,
-    shard       integer NOT NULL,
-    amount      bigint NOT NULL,     -- given back with this refund
-    currency    text NOT NULL,
-    units       jsonb NOT NULL,      -- [{"sku": ..., "quantity": ...}, ...]; [] if it was only money; negative: sold again
-    restocked   boolean NOT NULL,    -- did the units go back on sale
-    reason      text,
-    refunded_at timestamptz NOT NULL,
-    refunded_by text,                -- an API key's name, ctl for holdfastctl, platform for the payment platform
-    log_index   bigint NOT NULL,
+    order_id    bigint NOT NULL,      -- The order.
+    sequence    bigint NOT NULL,      -- The event that recorded this row.
+    shard       integer NOT NULL,     -- The shard.
+    amount      bigint NOT NULL,      -- The amount of this refund. It is 0 if only units came back, and negative for a failed
+                                      -- refund or a won dispute.
+    currency    text NOT NULL,        -- The currency code.
+    units       jsonb NOT NULL,       -- The refunded units as `[{"sku", "quantity"}]`, or `[]` for money only. A negative
+                                      -- quantity counts as sold again, because the money came back or as the first step of
+                                      -- restocking a refunded order.
+    restocked   boolean NOT NULL,     -- Whether the units went back on sale.
+    reason      text,                 -- The reason given, or `exchange` for the price difference of an exchange.
+    refunded_at timestamptz NOT NULL, -- When the refund was made.
+    refunded_by text,                 -- The name of an API key, `ctl` for `holdfastctl`, or `platform` for a refund at the
+                                      -- payment platform.
+    log_index   bigint NOT NULL,      -- The log index of the event.
     PRIMARY KEY (order_id, sequence)
 );
 
 -- ---- Histories: who changed what, when ----
 
+-- The stock ledger, with one row per change to the stock of a SKU.
 CREATE TABLE IF NOT EXISTS holdfast.stock_changes (
-    sku        text NOT NULL,
-    sequence   bigint NOT NULL,
-    shard      integer NOT NULL,   -- of the event
-    kind       text NOT NULL,      -- 'adjustment', 'count', 'write_off' or 'refund'
-    change     bigint NOT NULL,    -- of the units received
-    received   bigint NOT NULL,    -- right after it: available + reserved + sold - missing
-    available  bigint NOT NULL,
-    reserved   bigint NOT NULL,
-    sold       bigint NOT NULL,
-    missing    bigint NOT NULL,    -- units that orders hold, and that were written off
-    order_id   bigint,             -- of a refund
-    log_index  bigint NOT NULL,
-    changed_at timestamptz NOT NULL,
-    changed_by text,
-    reason     text,
+    sku        text NOT NULL,        -- The SKU.
+    sequence   bigint NOT NULL,      -- The event that recorded this row.
+    shard      integer NOT NULL,     -- The shard.
+    kind       text NOT NULL,        -- `adjustment`, `count`, `write_off`, or `refund` for units that were refunded or exchanged
+                                     -- and not restocked. A `refund` with a positive `change` reverses that.
+    change     bigint NOT NULL,      -- The difference between `received` and that of the SKU's previous row.
+    received   bigint NOT NULL,      -- Units received, after the change: available + reserved + sold - missing.
+    available  bigint NOT NULL,      -- Units that can be ordered, after the change.
+    reserved   bigint NOT NULL,      -- Units in unpaid orders, after the change.
+    sold       bigint NOT NULL,      -- Units in paid orders, after the change.
+    missing    bigint NOT NULL,      -- Written-off units that orders still hold, after the change.
+    order_id   bigint,               -- The order, for the kind `refund`.
+    log_index  bigint NOT NULL,      -- The log index of the event.
+    changed_at timestamptz NOT NULL, -- When the change was made.
+    changed_by text,                 -- Who made the change.
+    reason     text,                 -- The reason given.
     PRIMARY KEY (sku, sequence)
 );
 
+-- The history of each sale. A change to several offers has one row per offer, all with the same `version`.
 CREATE TABLE IF NOT EXISTS holdfast.sale_changes (
-    sale_id    text NOT NULL,
-    sequence   bigint NOT NULL,
-    shard      integer NOT NULL,   -- of the event
-    version    bigint NOT NULL,    -- of the sale, right after it
-    sku        text,               -- whose offer changed; null: the sale's own fields
-    fields     jsonb NOT NULL,     -- {"closes_at": {"old": ..., "new": ...}, ...}
-    log_index  bigint NOT NULL,
-    changed_at timestamptz NOT NULL,
-    changed_by text,
+    sale_id    text NOT NULL,        -- The sale.
+    sequence   bigint NOT NULL,      -- The event that recorded this row.
+    shard      integer NOT NULL,     -- The shard.
+    version    bigint NOT NULL,      -- The sale's version after the change.
+    sku        text,                 -- The SKU whose offer changed, or null if fields of the sale itself changed.
+    fields     jsonb NOT NULL,       -- The values by their names in the HTTP API, such as `{"closes_at": {"old": ..., "new":
+                                     -- ...}}`. An absent value is null.
+    log_index  bigint NOT NULL,      -- The log index of the event.
+    changed_at timestamptz NOT NULL, -- When the change was made.
+    changed_by text,                 -- Who made the change.
     PRIMARY KEY (sale_id, sequence)
 );
 CREATE INDEX IF NOT EXISTS sale_changes_time ON holdfast.sale_changes (changed_at);
 
--- Who did what to the cluster and its sales, and what was refused (docs/internals/adr/0005-authentication-and-audit.md). On the first server.
+-- One row per audit entry: an action by a person, or a denied request. Only the first PostgreSQL server has these rows.
 CREATE TABLE IF NOT EXISTS holdfast.audit_log (
-    id          bigint PRIMARY KEY, -- rises with time
-    number      bigint NOT NULL,    -- 1, 2, ...: what is missing was lost before it came here
-    happened_at timestamptz NOT NULL,
-    action      text NOT NULL,      -- 'stock.adjust' and so on
-    outcome     text NOT NULL,      -- 'OK', or why it was refused
-    credential  text,               -- that was proved; null: the cluster's key
-    person      text,
-    address     text NOT NULL,
-    about       text,               -- a SKU, a sale, a node and so on
-    order_id    bigint,
-    user_id     text,               -- a buyer
-    amount      bigint,             -- units, or minor units of money
-    currency    text,               -- null: units
-    reason      text                -- or a title
+    id          bigint PRIMARY KEY,   -- An ID that increases with time.
+    number      bigint NOT NULL,      -- A consecutive number. A gap shows how many audit entries were lost.
+    happened_at timestamptz NOT NULL, -- The time of the action.
+    action      text NOT NULL,        -- The action, such as `stock.adjust`.
+    outcome     text NOT NULL,        -- `OK`, or the reason why the action was refused.
+    credential  text,                 -- The credential that was used, or null for the cluster key.
+    person      text,                 -- The person who acted, if one was named.
+    address     text NOT NULL,        -- The network address of the caller.
+    about       text,                 -- The object of the action, such as a SKU, a sale or a node.
+    order_id    bigint,               -- The affected order.
+    user_id     text,                 -- The affected buyer.
+    amount      bigint,               -- An amount of money, or a number of units if `currency` is null.
+    currency    text,                 -- The currency code.
+    reason      text                  -- The reason given, or the title of a SKU or sale.
 );
 CREATE INDEX IF NOT EXISTS audit_log_time ON holdfast.audit_log (happened_at);
 
 -- ---- Events, and where they go ----
 
--- The transactional outbox. The first five columns are what Debezium's outbox event router expects by default.
+-- One row per event. The first five columns are those that Debezium's outbox event router expects by default.
 CREATE TABLE IF NOT EXISTS holdfast.outbox (
-    id            uuid NOT NULL,   -- holdfast.event_id(cluster_id, sequence): stable and unique
-    aggregatetype text NOT NULL,   -- 'order', 'eligibility' and so on
-    aggregateid   text NOT NULL,   -- the order id as text, or SALE/USER
-    type          text NOT NULL,   -- 'order.placed' and so on
-    payload       jsonb NOT NULL,
-    shard         integer NOT NULL,
-    log_index     bigint NOT NULL,
-    sequence      bigint NOT NULL, -- orders the events of the whole cluster
-    created_at    timestamptz NOT NULL,
+    id            uuid NOT NULL,        -- A unique version 8 UUID, `holdfast.event_id(cluster_id, sequence)`. It is the same in
+                                        -- every delivery, and sorts in event order only between two restores.
+    aggregatetype text NOT NULL,        -- `order`, `payment`, `eligibility`, `sku` or `sale`. A `payment.rejected` event belongs
+                                        -- to its order.
+    aggregateid   text NOT NULL,        -- That object's ID as text. For an eligibility it is `SALE/USER`, in whose parts
+                                        -- `holdfast.aggregate_part` writes `/` as `%2F` and `%` as `%25`.
+    type          text NOT NULL,        -- The event type, such as `order.placed`.
+    payload       jsonb NOT NULL,       -- The fields of the event.
+    shard         integer NOT NULL,     -- The shard.
+    log_index     bigint NOT NULL,      -- The log index of the event.
+    sequence      bigint NOT NULL,      -- The number of the event, without gaps across the cluster. A restore reuses the numbers
+                                        -- of lost events, so outside this table, order events by `log_index`, then `sequence`.
+    created_at    timestamptz NOT NULL, -- The time of the event.
     PRIMARY KEY (sequence, shard)
 ) PARTITION BY LIST (shard);
 
+-- One row per destination of events.
 CREATE TABLE IF NOT EXISTS holdfast.sinks (
-    name       text PRIMARY KEY CHECK (name ~ '^[a-z0-9][a-z0-9-]{0,62}$'),
-    url        text NOT NULL CHECK (url ~ '^(https?|nats|tls)://'), -- http: a webhook; nats: JetStream
-    types      text[] NOT NULL DEFAULT '{*}', -- which events: 'order.paid', 'order.*', '*'
-    secrets    text[] NOT NULL DEFAULT '{}',  -- 'whsec_BASE64', newest first; a webhook is signed with each
-    rotated_at timestamptz,                   -- when the newest came; older ones end a day later
-    enabled    boolean NOT NULL DEFAULT true,
-    reason     text,                          -- why it is disabled
-    created_at timestamptz NOT NULL DEFAULT now()
+    name       text PRIMARY KEY CHECK (name ~ '^[a-z0-9][a-z0-9-]{0,62}$'), -- The sink's name.
+    url        text NOT NULL CHECK (url ~ '^(https?|nats|tls)://'), -- The URL of a webhook or of NATS servers.
+    types      text[] NOT NULL DEFAULT '{*}', -- The event types to deliver, such as `order.paid`, `order.*` or `*`.
+    secrets    text[] NOT NULL DEFAULT '{}',  -- The secrets that sign webhooks, as `whsec_BASE64`, newest first.
+    rotated_at timestamptz,                   -- When the newest secret was added. Older ones expire a day later.
+    enabled    boolean NOT NULL DEFAULT true, -- Whether events are delivered.
+    reason     text,                          -- Why the sink is disabled.
+    created_at timestamptz NOT NULL DEFAULT now() -- When the sink was added.
 );
 REVOKE ALL ON holdfast.sinks FROM PUBLIC;
 
--- Every event of the shard up to `sequence` was delivered to the sink, or stands in `undelivered`. Moved from exactly where its
--- writer knows it to be, so that a replay cannot be overwritten.
+-- The cursor of each sink in each shard. A relay advances it only from the value that it read, so it cannot overwrite a replay.
 CREATE TABLE IF NOT EXISTS holdfast.delivered (
-    sink     text NOT NULL REFERENCES holdfast.sinks ON DELETE CASCADE,
-    shard    integer NOT NULL,
-    sequence bigint NOT NULL,
+    sink     text NOT NULL REFERENCES holdfast.sinks ON DELETE CASCADE, -- The sink's name.
+    shard    integer NOT NULL, -- The shard.
+    sequence bigint NOT NULL,  -- Every event of the shard up to this one was delivered, or is in `undelivered`.
     PRIMARY KEY (sink, shard)
 ) WITH (fillfactor = 20); -- rewritten in place: room for HOT updates
 
+-- Events that a sink refused, and events that wait for them.
 CREATE TABLE IF NOT EXISTS holdfast.undelivered (
-    sink            text NOT NULL REFERENCES holdfast.sinks ON DELETE CASCADE,
-    shard           integer NOT NULL,
-    sequence        bigint NOT NULL,
-    aggregateid     text NOT NULL,
-    state           text NOT NULL CHECK (state IN (
-                        'retry',    -- will be sent again at next_attempt_at
-                        'waiting',  -- behind an earlier event of the same aggregate; due when that is gone
-                        'dead')),   -- every attempt failed: retried or skipped by hand only
-    attempts        integer NOT NULL DEFAULT 0,
-    next_attempt_at timestamptz,
-    failed_at       timestamptz,   -- the last attempt
-    error           text,          -- what came of it
+    sink            text NOT NULL REFERENCES holdfast.sinks ON DELETE CASCADE, -- The sink's name.
+    shard           integer NOT NULL,           -- The shard.
+    sequence        bigint NOT NULL,            -- The event.
+    aggregateid     text NOT NULL,              -- As in `outbox`.
+    state           text NOT NULL CHECK (state IN ('retry', 'waiting', 'dead')),
+                                                -- `retry` if it will be sent again, `waiting` if an earlier event of the same
+                                                -- object comes first, or `dead` if it has no attempts left.
+    attempts        integer NOT NULL DEFAULT 0, -- The number of failed attempts.
+    next_attempt_at timestamptz,                -- When the event will be sent again.
+    failed_at       timestamptz,                -- When the last attempt failed.
+    error           text,                       -- Why it failed.
     PRIMARY KEY (sink, shard, sequence)
 );
 CREATE INDEX IF NOT EXISTS undelivered_due ON holdfast.undelivered (sink, next_attempt_at) WHERE state = 'retry';
 CREATE INDEX IF NOT EXISTS undelivered_aggregate ON holdfast.undelivered (sink, shard, aggregateid, sequence);
 
--- Why a sink takes nothing now, as the relay that serves it found out. Not in holdfast.sinks: a row that changes there means other
--- settings to every relay.
+-- One row per unavailable sink. It is separate from `sinks`, because relays treat a change there as new settings.
 CREATE TABLE IF NOT EXISTS holdfast.sink_troubles (
-    sink  text PRIMARY KEY REFERENCES holdfast.sinks ON DELETE CASCADE,
-    since timestamptz NOT NULL DEFAULT now(),
-    error text NOT NULL
+    sink  text PRIMARY KEY REFERENCES holdfast.sinks ON DELETE CASCADE, -- The sink's name.
+    since timestamptz NOT NULL DEFAULT now(), -- When the sink became unavailable.
+    error text NOT NULL                       -- The reason that its relay found.
 );
 
 -- ---- What is left of rows that went ----
 
--- How far the outbox is pruned. One row.
+-- One row that records how far the outbox has been pruned.
 CREATE TABLE IF NOT EXISTS holdfast.pruned (
-    only_row       boolean PRIMARY KEY DEFAULT true CHECK (only_row),
-    outbox_through bigint NOT NULL DEFAULT 0, -- pruning goes on from here
-    changed_at     timestamptz NOT NULL DEFAULT now(),
-    gone_through   bigint NOT NULL DEFAULT 0  -- events up to this one may be missing
+    only_row       boolean PRIMARY KEY DEFAULT true CHECK (only_row), -- Always true.
+    outbox_through bigint NOT NULL DEFAULT 0, -- The outbox starts after this event, and pruning continues there.
+    changed_at     timestamptz NOT NULL DEFAULT now(), -- When the row last changed.
+    gone_through   bigint NOT NULL DEFAULT 0  -- Events up to this one may be missing.
 );
 INSERT INTO holdfast.pruned DEFAULT VALUES ON CONFLICT DO NOTHING;
 
--- Of each order and eligibility, the last event that was pruned: a restored cluster needs it to put the row back.
+-- The last pruned event of each order and eligibility, which a restored cluster needs to put the row back.
 CREATE TABLE IF NOT EXISTS holdfast.last_events (
     LIKE holdfast.outbox,
     PRIMARY KEY (aggregateid, shard)
 );
 
--- All events that are still known.
+-- A view of `outbox` and `last_events` together, so it always contains the newest event of every order.
 CREATE OR REPLACE VIEW holdfast.events AS
     SELECT * FROM holdfast.outbox UNION ALL SELECT * FROM holdfast.last_events;
 
--- Sums of orders that were deleted, by what they were in the end: holdfastctl audit goes on accounting for every unit and cent.
+-- Totals of deleted orders, with which `holdfastctl audit` still accounts for every unit and cent.
 CREATE TABLE IF NOT EXISTS holdfast.pruned_orders (
-    shard           integer NOT NULL,
-    sale_id         text NOT NULL,
-    currency        text NOT NULL,
-    status          holdfast.order_status NOT NULL,
-    orders          bigint NOT NULL,
-    amount          bigint NOT NULL,
-    refunded_amount bigint NOT NULL,
-    last_index      bigint NOT NULL,      -- of the newest of them: created_index and created_at
-    last_created_at timestamptz NOT NULL,
+    shard           integer NOT NULL,     -- The shard.
+    sale_id         text NOT NULL,        -- The sale.
+    currency        text NOT NULL,        -- The currency code.
+    status          holdfast.order_status NOT NULL, -- The final status of the orders.
+    orders          bigint NOT NULL,      -- The number of orders.
+    amount          bigint NOT NULL,      -- The sum of their `amount`.
+    refunded_amount bigint NOT NULL,      -- The sum of their `refunded_amount`.
+    last_index      bigint NOT NULL,      -- The `created_index` of the newest one.
+    last_created_at timestamptz NOT NULL, -- The `created_at` of the newest one.
     PRIMARY KEY (shard, sale_id, currency, status)
 );
 
+-- Totals of the order lines of deleted orders.
 CREATE TABLE IF NOT EXISTS holdfast.pruned_lines (
-    shard    integer NOT NULL,
-    sale_id  text NOT NULL,
-    sku      text NOT NULL,
-    currency text NOT NULL,
-    status   holdfast.order_status NOT NULL,
-    quantity bigint NOT NULL,
-    refunded bigint NOT NULL,
+    shard    integer NOT NULL,               -- The shard.
+    sale_id  text NOT NULL,                  -- The sale.
+    sku      text NOT NULL,                  -- The SKU.
+    currency text NOT NULL,                  -- The currency code.
+    status   holdfast.order_status NOT NULL, -- The final status of the orders.
+    quantity bigint NOT NULL,                -- The number of units ordered.
+    refunded bigint NOT NULL,                -- How many of them were refunded or exchanged.
     PRIMARY KEY (shard, sale_id, sku, currency, status)
 );
 
--- Of their payments. All of this money was returned, or stands in pruned_orders as that of paid orders.
+-- Totals of the payments of deleted orders. This money was either returned or is in `pruned_orders` as that of paid orders.
 CREATE TABLE IF NOT EXISTS holdfast.pruned_payments (
-    shard    integer NOT NULL,
-    currency text NOT NULL,
-    payments bigint NOT NULL,
-    taken    bigint NOT NULL,
-    returned bigint NOT NULL,
+    shard    integer NOT NULL, -- The shard.
+    currency text NOT NULL,    -- The currency code.
+    payments bigint NOT NULL,  -- The number of payments.
+    taken    bigint NOT NULL,  -- The amount received.
+    returned bigint NOT NULL,  -- The amount returned.
     PRIMARY KEY (shard, currency)
 );
 
--- Rows that no cluster stands behind any more, as they were: for people to settle.
+-- Rows that a restored cluster does not know. `holdfastctl persist adopt` moves them here for you to settle.
 CREATE TABLE IF NOT EXISTS holdfast.set_aside (
-    set_aside_at timestamptz NOT NULL DEFAULT now(),
-    cluster_id   uuid NOT NULL,    -- the cluster that wrote it
-    kind         text NOT NULL,
-    shard        integer NOT NULL,
-    content      jsonb NOT NULL    -- the row
+    set_aside_at timestamptz NOT NULL DEFAULT now(), -- When the row was moved.
+    cluster_id   uuid NOT NULL,    -- The cluster that wrote it.
+    kind         text NOT NULL,    -- `order`, `changed_order`, `order_line`, `payment`, `eligibility`, `event`, `stock_change` or
+                                   -- `sale_change`.
+    shard        integer NOT NULL, -- The shard.
+    content      jsonb NOT NULL    -- The original row.
 );
 ALTER TABLE holdfast.set_aside
     DROP CONSTRAINT IF EXISTS set_aside_kind_check,

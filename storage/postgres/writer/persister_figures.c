@@ -24,7 +24,8 @@ static void write_rows(const struct persister_figures *figures, size_t count, st
         [COPY_OUTBOX] = "table=\"outbox\"",
     };
     char labels[96];
-    metrics_family(t, "holdfast_persist_batch_rows_total", "counter", "Rows inserted.");
+    metrics_family(t, "holdfast_persist_batch_rows_total", "counter",
+                   "Rows inserted into PostgreSQL. Labels: server, table.");
     for (size_t i = 0; i < count; i++) {
         for (int k = 0; k < COPY_COUNT; k++) {
             metrics_sample_u64(t, "holdfast_persist_batch_rows_total",
@@ -57,22 +58,26 @@ void persister_figures_write(const struct persister_figures *figures, size_t cou
     static const struct {
         const char *name, *type, *help;
     } families[] = {
-        [CONNECTED] = {"holdfast_persist_connected", "gauge", "1 while writing to PostgreSQL."},
+        [CONNECTED] =
+            {"holdfast_persist_connected", "gauge",
+             "1 while this node is connected to PostgreSQL as its writer. Labels: server."},
         [FENCED] = {"holdfast_persist_fenced", "gauge",
-                    "1 when a newer leader has taken over writing to PostgreSQL."},
+                    "1 when a newer leader has taken over writing to PostgreSQL. Labels: server."},
         [QUEUE] = {"holdfast_persist_queue_events", "gauge",
-                   "Events handed to the persister and not committed."},
+                   "Events handed to the persister and not committed. Labels: server."},
         [SHARDS] = {"holdfast_persist_shards", "gauge",
-                    "Shards on the PostgreSQL server, as last seen by the leader."},
+                    "Shards on the PostgreSQL server, as last seen by the leader. Labels: server."},
         [SEQUENCE] = {"holdfast_persist_sequence", "gauge",
-                      "All events up to this sequence are committed."},
-        [EVENTS] = {"holdfast_persist_events_total", "counter", "Events committed."},
+                      "All events up to this sequence are committed. Labels: server."},
+        [EVENTS] = {"holdfast_persist_events_total", "counter",
+                    "Events committed to PostgreSQL. Labels: server."},
         [TRANSACTIONS] = {"holdfast_persist_transactions_total", "counter",
-                          "Transactions committed."},
+                          "Transactions committed to PostgreSQL. Labels: server."},
         [ERRORS] = {"holdfast_persist_errors_total", "counter",
-                    "Times that writing failed and was started again."},
-        [CONNECTS] = {"holdfast_persist_connects_total", "counter",
-                      "Times that writing started, after taking the fence."},
+                    "Times that writing failed and was started again. Labels: server."},
+        [CONNECTS] =
+            {"holdfast_persist_connects_total", "counter",
+             "Times that this node connected to PostgreSQL and became its writer. Labels: server."},
     };
     char labels[96];
     for (int k = 0; k <= CONNECTS; k++) {
@@ -83,8 +88,9 @@ void persister_figures_write(const struct persister_figures *figures, size_t cou
         }
     }
     write_rows(figures, count, t);
-    metrics_family(t, "holdfast_persist_transaction_duration_seconds", "histogram",
-                   "Duration of a transaction, from BEGIN to the response to COMMIT.");
+    metrics_family(
+        t, "holdfast_persist_transaction_duration_seconds", "histogram",
+        "Duration of a transaction, from BEGIN to the response to COMMIT. Labels: server.");
     for (size_t i = 0; i < count; i++) {
         metrics_histogram_seconds(t, "holdfast_persist_transaction_duration_seconds",
                                   label(&figures[i], "", labels), &figures[i].duration);

@@ -1,4 +1,4 @@
-/* persister_json: the outbox payload of an event, as docs/reference/sql-schema.md describes it: what a
+/* persister_json: the outbox payload of an event, as docs/reference/events.md describes it: what a
  * CloudEvent carries as its data. */
 #ifndef STORAGE_PERSISTER_JSON_H
 #define STORAGE_PERSISTER_JSON_H

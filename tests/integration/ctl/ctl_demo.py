@@ -3,12 +3,13 @@
 import glob
 import json
 import os
+import re
 import shutil
 import signal
 import socket
 import subprocess
 
-import harness  # noqa: F401
+import harness
 from clients.web import fetch
 from ctl_case import BASE, CLI, CLUSTER, CTL, ENVIRONMENT, Case, Demo, main, stock, write
 from holdfastctl import FAILURE, OK, REFUSED, USAGE
@@ -59,6 +60,27 @@ class TheDemo(Case):
             self.assertEqual((told["version"], told["commit"]), (ours["version"], ours["commit"]))
         self.assertEqual({(n["version"], n["commit"]) for n in CLUSTER.ctl_json("endpoint", "status")},
                          {(ours["version"], ours["commit"])})
+
+    def test_metrics_are_in_the_reference(self):
+        """Each with its type and labels. The label server needs several PostgreSQL servers."""
+        page = (harness.ROOT / "docs/reference/metrics.md").read_text(encoding="utf-8")
+        stock("measured", 1)
+        CLUSTER.ctl("webhook", "add", "measured", f"http://127.0.0.1:{PROXY.getsockname()[1]}/")
+        self.addCleanup(CLUSTER.ctl, "webhook", "remove", "measured", "--yes")
+        urls = {p["name"]: f"http://{p['monitoring']}" for p in CLUSTER.processes() if p["monitoring"]}
+        wait("the relay knows the sink", lambda: b'sink="measured"' in fetch(urls["relay"] + "/metrics").body)
+        for url in urls.values():
+            program = json.loads(fetch(url + "/version").body)["program"]
+            section = page.split(f"\n## {program}\n")[1].split("\n## ")[0]
+            described = {name: (kind, set(re.findall(r"`(\w+)`", labels)) - {"server"})
+                         for name, kind, labels in re.findall(r"^\| `(\w+)` \| (\w+) \|(.*?)\|", section, re.M)}
+            families = re.findall(r"^# TYPE (\w+) (\w+)\n((?:\w.*\n)*)", fetch(url + "/metrics").body.decode(), re.M)
+            self.assertGreater(len(families), 10)
+            for name, kind, samples in families:
+                self.assertIn(name, described)
+                labels = set(re.findall(r'[{,](\w+)="', samples)) - {"le", "quantile"}
+                if samples:
+                    self.assertEqual(described[name], (kind, labels), f"{name} of {program}")
 
     def test_up_brings_back_what_was_killed(self):
         leader = CLUSTER.leader()

@@ -44,6 +44,22 @@ class Case(unittest.TestCase):
             WHERE shard = {shard}""")
 
 
+class Reference(Case):
+    def test_every_column_is_described(self):
+        """With its real type, however schema.sql creates it."""
+        page = (SOURCE / "docs/reference/sql-columns.md").read_text(encoding="utf-8")
+        sections = dict(section.split("\n", 1) for section in page.split("\n## ")[1:])
+        described = []
+        for table, text in sections.items():
+            like = re.search(r"It has the columns of \[`(\w+)`", text)
+            columns = re.findall(r"^\| `(\w+)` \| `(.+?)`( or null)?", sections[like[1]] if like else text, re.M)
+            described += [f"{table}|{name}|{kind}|{'f' if null else 't'}" for name, kind, null in columns]
+        self.assertCountEqual(described, self.rows("""
+            SELECT relname, attname, replace(atttypid::regtype::text, ' with time zone', 'tz'), attnotnull OR relkind = 'v'
+            FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND attnum > 0
+            WHERE relnamespace = 'holdfast'::regnamespace AND relkind IN ('r', 'p', 'v') AND NOT relispartition"""))
+
+
 class Rights(Case):
     def test_who_only_reads(self):
         """With the rights of docs/reference/sql-schema.md: everything but the secrets of webhooks."""

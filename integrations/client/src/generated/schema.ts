@@ -3039,19 +3039,34 @@ export interface components {
         OpenApi: Record<string, never>;
         /** @description the order immediately after the event */
         OrderEventFields: {
+            /** @description the order's id */
             order: components["schemas"]["OrderId"];
+            /** @description the order's status */
             status: components["schemas"]["OrderStatus"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description a number that increases with each change of the order
+             */
             version: number;
+            /** @description the sale */
             sale: components["schemas"]["Id"];
+            /** @description the buyer */
             user: components["schemas"]["Id"];
             /** @description true for an order of a rehearsal, which must not be shipped; absent otherwise */
             rehearsal?: boolean;
+            /** @description the order lines */
             lines: {
+                /** @description the SKU that was ordered */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units ordered
+                 */
                 quantity: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the price of one unit
+                 */
                 unit_price: number;
             }[];
             /**
@@ -3059,8 +3074,12 @@ export interface components {
              * @description the total, with extras
              */
             amount: number;
+            /** @description the currency code */
             currency: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by: string;
             /**
              * Format: int64
@@ -3089,31 +3108,52 @@ export interface components {
             extras_version?: number;
             /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
             exchanges_closed?: boolean;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the position in the cluster's log; order events by this field, then by `sequence`
+             */
             log_index: number;
             /**
              * Format: int64
-             * @description the number of the event; it has no gaps across the cluster
+             * @description the number of the event; it has no gaps, so a restore reuses the numbers of lost events
              */
             sequence: number;
         };
         /** @description the order immediately after the event, and what was given back */
         RefundEventFields: {
+            /** @description the order's id */
             order: components["schemas"]["OrderId"];
+            /** @description the order's status */
             status: components["schemas"]["OrderStatus"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description a number that increases with each change of the order
+             */
             version: number;
+            /** @description the sale */
             sale: components["schemas"]["Id"];
+            /** @description the buyer */
             user: components["schemas"]["Id"];
             /** @description true for an order of a rehearsal, which must not be shipped; absent otherwise */
             rehearsal?: boolean;
+            /** @description the order lines */
             lines: {
+                /** @description the SKU that was ordered */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units ordered
+                 */
                 quantity: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the price of one unit
+                 */
                 unit_price: number;
                 /**
                  * Format: int64
@@ -3131,8 +3171,12 @@ export interface components {
              * @description the total, with extras
              */
             amount: number;
+            /** @description the currency code */
             currency: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by: string;
             /**
              * Format: int64
@@ -3175,16 +3219,23 @@ export interface components {
             restocked: boolean;
             /** @description an API key's name, ctl for holdfastctl, platform for the payment platform; absent if the buyer acted */
             by?: string;
+            /** @description the reason given */
             reason?: string;
-            /** @description for a refund: the id of the order's payment; absent if the order has none of its own */
+            /** @description for a refund: the id of the order's payment; absent if the order has none of its own, and in events from before migration 33. PostgreSQL adds it with an update, so a publication of inserts lacks it */
             payment?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the position in the cluster's log; order events by this field, then by `sequence`
+             */
             log_index: number;
             /**
              * Format: int64
-             * @description the number of the event; it has no gaps across the cluster
+             * @description the number of the event; it has no gaps, so a restore reuses the numbers of lost events
              */
             sequence: number;
         };
@@ -3192,8 +3243,12 @@ export interface components {
         ReturnEventFields: {
             /** @description the payment's id */
             payment: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the payment's amount
+             */
             paid_amount: number;
+            /** @description the payment's currency */
             paid_currency: string;
             /**
              * Format: date-time
@@ -3208,59 +3263,94 @@ export interface components {
             reason: string;
             /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
             review_reason?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the position in the cluster's log; order events by this field, then by `sequence`
+             */
             log_index: number;
             /**
              * Format: int64
-             * @description the number of the event; it has no gaps across the cluster
+             * @description the number of the event; it has no gaps, so a restore reuses the numbers of lost events
              */
             sequence: number;
         };
+        /** @description the eligibility of a user in a sale */
         EligibilityEventFields: {
+            /** @description the sale */
             sale: components["schemas"]["Id"];
+            /** @description the buyer */
             user: components["schemas"]["Id"];
             /** @description true in a rehearsal, whose orders must not be shipped; absent otherwise */
             rehearsal?: boolean;
+            /** @description whether the user now has it */
             granted: boolean;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the position in the cluster's log; order events by this field, then by `sequence`
+             */
             log_index: number;
             /**
              * Format: int64
-             * @description the number of the event; it has no gaps across the cluster
+             * @description the number of the event; it has no gaps, so a restore reuses the numbers of lost events
              */
             sequence: number;
         };
         /** @description the stock immediately after the event */
         StockEventFields: {
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             available: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             reserved: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             sold: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units received: available + reserved + sold - missing
+             */
             received: number;
             /**
              * Format: int64
              * @description written-off units that orders still hold
              */
             missing: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the position in the cluster's log; order events by this field, then by `sequence`
+             */
             log_index: number;
             /**
              * Format: int64
-             * @description the number of the event; it has no gaps across the cluster
+             * @description the number of the event; it has no gaps, so a restore reuses the numbers of lost events
              */
             sequence: number;
         };
-        /** @description An order was placed. With from_line, the buyer's turn has come */
+        /** @description An order was placed. With `from_line`, the buyer's turn has come */
         OrderPlacedEvent: components["schemas"]["OrderEventFields"] & {
             /** @enum {string} */
             type: "order.placed";
@@ -3277,8 +3367,12 @@ export interface components {
             type: "order.paid";
             /** @description the payment's id */
             payment?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the payment's amount
+             */
             paid_amount?: number;
+            /** @description the payment's currency */
             paid_currency?: string;
             /**
              * Format: date-time
@@ -3322,8 +3416,12 @@ export interface components {
             type: "order.refund_due";
             /** @description the payment's id */
             payment: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the payment's amount
+             */
             paid_amount: number;
+            /** @description the payment's currency */
             paid_currency: string;
             /**
              * Format: date-time
@@ -3348,7 +3446,7 @@ export interface components {
              */
             type: "order.refunded";
         };
-        /** @description Part of the order was refunded, or a refund was reversed */
+        /** @description Part of the order was refunded, or a refund was reversed. The order is then `paid` or `refund_due` */
         OrderPartiallyRefundedEvent: components["schemas"]["RefundEventFields"] & {
             /** @enum {string} */
             type: "order.partially_refunded";
@@ -3359,7 +3457,7 @@ export interface components {
              */
             type: "order.partially_refunded";
         };
-        /** @description pay_by, reference, note, extras, payment_pending, exchanges_closed or replaced_by changed */
+        /** @description `pay_by`, `reference`, `note`, `extras`, `payment_pending`, `exchanges_closed` or `replaced_by` changed, but not the status. Refunded units and amounts are absent, so keep those of earlier events */
         OrderUpdatedEvent: components["schemas"]["OrderEventFields"] & {
             /** @enum {string} */
             type: "order.updated";
@@ -3372,7 +3470,7 @@ export interface components {
              */
             type: "order.updated";
         };
-        /** @description A paid order gave back all its units; replaced_by is the new order */
+        /** @description A paid order gave back all its units, but no money, in an exchange or a hand-over. It stays `paid`, and `replaced_by` is the new order */
         OrderExchangedEvent: components["schemas"]["RefundEventFields"] & {
             /** @enum {string} */
             type: "order.exchanged";
@@ -3383,7 +3481,7 @@ export interface components {
              */
             type: "order.exchanged";
         };
-        /** @description An exchange created this order, which is already paid */
+        /** @description An exchange created this order, which is already paid. It gets neither `order.placed` nor `order.paid` */
         OrderExchangePlacedEvent: components["schemas"]["OrderEventFields"] & {
             /** @enum {string} */
             type: "order.exchange_placed";
@@ -3402,8 +3500,12 @@ export interface components {
             type: "payment.rejected";
             /** @description the payment's id */
             payment: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the payment's amount
+             */
             paid_amount: number;
+            /** @description the payment's currency */
             paid_currency: string;
             /**
              * Format: date-time
@@ -3412,6 +3514,7 @@ export interface components {
             paid_at?: string;
             /** @description the original text of fields that could not be parsed */
             unreadable?: string;
+            /** @description the refusal code */
             reason?: string;
             /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
             review_reason?: string;
@@ -3452,6 +3555,7 @@ export interface components {
              * @description the amount returned so far
              */
             refunded_amount?: number;
+            /** @description who returned the payment */
             returned_by?: string;
         } & {
             /**
@@ -3519,13 +3623,21 @@ export interface components {
         StockChangedEvent: components["schemas"]["StockEventFields"] & {
             /** @enum {string} */
             type: "stock.changed";
-            /** @enum {string} */
+            /**
+             * @description what caused the change
+             * @enum {string}
+             */
             kind: "adjustment" | "count" | "write_off" | "refund";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the change in `received`
+             */
             change: number;
+            /** @description who made the change */
             by: string;
+            /** @description the reason given */
             reason: string;
-            /** @description only for a refund */
+            /** @description the order, for the kind `refund` */
             order?: components["schemas"]["OrderId"];
         } & {
             /**
@@ -3567,44 +3679,60 @@ export interface components {
              */
             type: "stock.low";
         };
-        /** @description A sale or, with sku, one of its offers changed */
+        /** @description A sale or one of its offers changed */
         SaleChangedEvent: {
             /**
              * @description discriminator enum property added by openapi-typescript
              * @enum {string}
              */
             type: "sale.changed";
+            /** @description the sale */
             sale: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the sale's version after the change
+             */
             version: number;
+            /** @description the SKU whose offer changed; absent if the sale itself changed */
             sku?: components["schemas"]["Id"];
-            /** @description the changed fields by name; null means that there was or is no value */
+            /** @description the `old` and `new` value of each changed field; null means no value */
             fields: {
                 [key: string]: {
                     old?: unknown;
                     new?: unknown;
                 };
             };
+            /** @description who made the change */
             by: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the position in the cluster's log; order events by this field, then by `sequence`
+             */
             log_index: number;
             /**
              * Format: int64
-             * @description the number of the event; it has no gaps across the cluster
+             * @description the number of the event; it has no gaps, so a restore reuses the numbers of lost events
              */
             sequence: number;
         };
-        /** @description Sent by holdfastctl webhook test */
+        /** @description Sent by `holdfastctl webhook test` */
         TestEvent: {
             /**
              * @description discriminator enum property added by openapi-typescript
              * @enum {string}
              */
             type: "test";
+            /** @description always true */
             test: boolean;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time of the event
+             */
             occurred_at: string;
         };
         /** @description The body of a webhook. Later releases may add types and fields: ignore those that you do not know. */
