@@ -212,6 +212,14 @@ class Sinks(Case):
 
 
 class Probes(Case):
+    def test_the_first_example_of_the_guide(self):
+        page = (harness.ROOT / "docs/guides/events.md").read_text(encoding="utf-8")
+        example = page.partition("```sh\n")[2].partition("```")[0]
+        with WebhookServer() as server:
+            for line in example.splitlines():
+                self.expect(OK, *(server.url if "://" in word else word for word in line.split()[1:]))
+            self.assertEqual([json.loads(request.body)["type"] for request in server.requests], ["test"])
+
     def test_a_receiver(self):
         with WebhookServer(lambda request: int(request.path[1:])) as server:
             secret = self.json("webhook", "add", "good", f"{server.url}/204")["secret"]
