@@ -1,4 +1,4 @@
-/* The audit log: who did what, and what came of it. docs/internals/adr/0005
+/* The audit log: who did what, and what came of it. docs/internals/design/security.md
  *
  * A ring of the newest entries: PostgreSQL has all of them, if there is one. An entry's texts stand one behind the other,
  * for no command has long ones everywhere. Erasing a person leaves the entry. */

@@ -4,6 +4,10 @@
  * expiries_per_batch_max things, so that a batch takes bounded time; engine_next_due_ms tells the
  * leader when to submit another.
  *
+ * A finished order, or a stored response that names a sale, is retained for
+ * idempotency_retention_ms after its own end or the sale's closes_ms, whichever is later.
+ * Closing a sale early does not shorten that.
+ *
  * A finished order stays while PostgreSQL lacks an event of it. Events are acknowledged from the front of the ring
  * only, so the retirement of orders waits at the first that is held: the others are no better
  * off. */

@@ -3,7 +3,10 @@
  * Memory is the cost of an order, not arithmetic: user, membership, key and order each live in
  * another cache line. So a batch is worked through in windows: all commands of a window are decoded
  * and hashed, then what they will touch is fetched in rounds (map entries → user → membership →
- * order before), then they are applied one after the other. */
+ * order before), then they are applied one after the other.
+ *
+ * Each round issues its prefetches back to back. An AMD EPYC waits for the address translation
+ * after each one, and issuing them together gave 1.4 times the throughput in engine_bench. */
 #include "engine/engine.h"
 
 #include <stdlib.h>

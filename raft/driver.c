@@ -10,7 +10,16 @@
  *     6. commit             apply, and report committed configurations back to the core
  *
  * 2 before 4 because the cache feeds the messages; 4 before 6 because stepping a committed
- * configuration reuses the core's array of messages. */
+ * configuration reuses the core's array of messages.
+ *
+ * A membership change is sent only after it is on the leader's disk. A checkpoint completes only
+ * when the log is durable up to its index, and an install begins only when its term is durable.
+ * Otherwise a crash could leave what looks like a lost log. After a failed install the core is
+ * restarted, because it cannot cancel one. The core's own assertions are compiled out.
+ *
+ * When the connection to the leader closes, the election timeout drops to 40 ms for at most 0.6
+ * s. If the leader reconnects meanwhile, the normal timeout applies until the connection has
+ * been stable for 2 s. Otherwise repeated resets would depose one leader after another. */
 #include "raft/driver.h"
 
 #include <stdlib.h>

@@ -1,4 +1,5 @@
-/* driver_change: the configuration is changed, one member at a time. See docs/internals/adr/0012, driver.h.
+/* driver_change: the configuration is changed, one member at a time. See
+ * docs/internals/design/replication.md, driver.h.
  *
  * What it owns: the conditions under which a change is proposed. What it refuses: to wait for them
  * (the caller asks again), to bring a member in as a voter, to change the leader's own place.
@@ -7,7 +8,13 @@
  *     change_keeps_quorum → propose
  *
  * Failure modes: each condition has its own refusal (raft/replica.h). A change that was proposed
- * and whose leader is lost may or may not be committed, like every entry. */
+ * and whose leader is lost may or may not be committed, like every entry.
+ *
+ * A voter becomes a standby before it becomes a spare, because a spare receives no entries and
+ * would never learn that it had lost its vote. A removed node learns of its removal when it
+ * reconnects: any member answers REMOVED with the index of its configuration, which counts only
+ * if it is newer than the node's own. A refilling node ignores that, because its history may
+ * contain an earlier removal of its id. */
 #include "base/check.h"
 #include "raft/driver_internal.h"
 

@@ -1,4 +1,5 @@
-/* driver_refill: a member whose disk was lost, on its way back. See docs/internals/adr/0010, driver.h.
+/* driver_refill: a member whose disk was lost, on its way back. See
+ * docs/internals/design/replication.md, driver.h.
  *
  * It has forgotten what it stored, in which term it was and for whom it voted, and the others still
  * count on all three. So until it has caught up with everything it can have promised it gives no
@@ -17,7 +18,27 @@
  * restart in the middle asks again.
  *
  * Failure modes: no majority of others: it waits, and so does the cluster, which has lost more than
- * it can lose. A proof that is lost is asked for again with the next heartbeat. */
+ * it can lose. A proof that is lost is asked for again with the next heartbeat.
+ *
+ * Waiting for the leader's commit index would not be enough. A new leader's commit index can
+ * lag, a leader still counts acknowledgements from before the loss, and the node could meet a
+ * deposed leader.
+ *
+ * Why it is safe: let there be N voters with a majority size q, and let L lose its disk. The
+ * proof shows that afterwards a majority Q without L was in term T, whose leader A had committed
+ * an entry of T.
+ *
+ * 1. No leader of a later term was elected before Q answered. It would need q - 1 of the N - 1
+ *    other voters, Q has q of them, and 2q - 1 > N - 1.
+ * 2. Every entry that L acknowledged and that is ever committed is at or below the target. A had
+ *    those of earlier terms when it was elected, and its log only grows during T.
+ * 3. L has these entries before it votes. Until then, every leader is elected by a majority
+ *    without L, which intersects the rest of each committing majority.
+ * 4. L's new acknowledgements are valid: the entries are durable, and L has promised nothing to
+ *    a later term.
+ *
+ * The sole founder of a cluster could elect itself if it crashed while it had only the oldest
+ * part of the log. It refuses to start then, and must be rebuilt again. */
 #include "base/check.h"
 #include "base/log.h"
 #include "raft/driver_internal.h"

@@ -114,7 +114,7 @@ static void emit_now(struct driver *d, uint64_t to_id, const struct message_out 
  *     a message of its own, which the follower answers. Under load the next entries are a fraction
  *     of a millisecond behind and tell the same: half the messages of a busy group;
  *   - one with entries that no majority waits for, when that peer was sent entries a moment ago. It
- *     then writes its log once for several batches (docs/internals/adr/0011).
+ *     then writes its log once for several batches (docs/internals/design/replication.md).
  *
  * Safe because Raft may delay or lose any message, and what leaves in the end is an AppendEntries
  * that the core could have asked for. Nothing that is sent to the same peer later is let past it,

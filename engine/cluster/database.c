@@ -7,7 +7,10 @@
  * users_max or eligibilities_max need their room.
  *
  * It is set before a database has taken anything, and taken back before anything was dropped. Else a
- * database would begin in the middle, with changes of orders that it does not have. */
+ * database would begin in the middle, with changes of orders that it does not have.
+ *
+ * Dropping events whenever the queue is full would instead lose orders silently during an
+ * outage. */
 #include "engine/cluster/database.h"
 
 #include "engine/event_queue.h"

@@ -7,7 +7,12 @@
  * different ones have equal states.
  *
  * A node without the room, for its configuration was changed back before its next checkpoint, makes it when it meets
- * the command: it alone waits. */
+ * the command: it alone waits.
+ *
+ * A default never raises a limit, because the cluster may have been created with small limits
+ * whose flags were removed later. Reserving room for much larger limits would make every small
+ * cluster pay for their indexes. A raise needs no administrator command, because it does not
+ * prevent a rollback. */
 #include "engine/cluster/limits.h"
 
 #include "engine/event_queue.h"

@@ -1,5 +1,8 @@
 /* Two order lines can take from the same stock: an adult's ticket and a child's, or a kit and one of its parts. Each check and
- * each ledger entry is therefore about their sum. */
+ * each ledger entry is therefore about their sum.
+ *
+ * If their offers have different oversell allowances, the smallest applies, so that the sequence
+ * of the order lines does not matter. */
 #include "engine/orders/demand.h"
 
 #include "engine/sales/parts.h"

@@ -8,7 +8,10 @@
  *
  * A reference may belong to several orders (one replaced the other). They are chained, the newest
  * holder first, and a map finds that one: so a search finds all of them that are in memory, however
- * far PostgreSQL is behind. */
+ * far PostgreSQL is behind.
+ *
+ * Only back ends can set a reference, so that input from a browser cannot pose as the shop's
+ * number. */
 #include "engine/orders/order_details.h"
 
 #include "engine/state/derived.h"

@@ -1,4 +1,5 @@
-/* Exchange and hand-over: other units, another user, or both, in one step. docs/internals/adr/0076.
+/* Exchange and hand-over: other units, another user, or both, in one step.
+ * docs/internals/design/sales.md.
  *
  * An order's id contains the shard of its user, and its order lines never change. So an exchange creates an order, and what the
  * old one holds counts as free for it. If the new one is refused, the old one stays as it was.
@@ -9,7 +10,20 @@
  * Money never moves: the first order keeps the payment. It names the order that holds the units now (replaced_by), and each
  * later order names it (paid_with). So a refund or a chargeback needs two orders, however many exchanges there were.
  *
- * The sale's phase and eligibility are not checked, for the units were sold before. */
+ * The sale's phase and eligibility are not checked, for the units were sold before.
+ *
+ * A waived difference is an extra, so that a later refund cannot return it as money. If some
+ * order lines stay, format 6 lowers the prices of the new ones instead, so that refunding one
+ * that stays returns what it cost.
+ *
+ * Units of equal price today are exchanged evenly, so that a size can be swapped after a price
+ * change. Since format 6, a buyer's own exchange for units that cost more than was paid must
+ * replace one SKU with one other and yield no more parts, because cheap SKUs could hide a gain.
+ * A buyer also takes no unit that an entry waits for in any sale.
+ *
+ * A sale's orders_placed and orders_paid count the new order too, as its rows do. An order that
+ * has a successor cannot be closed to exchanges, so a shop that closes before it ships never
+ * ships units that were given back. */
 #include "engine/orders/order_exchange.h"
 
 #include "engine/event_queue.h"

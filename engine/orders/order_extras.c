@@ -1,8 +1,13 @@
-/* Extras: delivery, tax, fees and discounts. docs/internals/adr/0075.
+/* Extras: delivery, tax, fees and discounts. docs/internals/design/sales.md.
  *
  * The amount in an order's record is the total, so every rule about money uses what the buyer pays. The extras are a chain of
  * records that never changes: other extras are another chain. The order and its events share a chain, whose first record counts
- * them. An order without extras has no mark, and none of these records. */
+ * them. An order without extras has no mark, and none of these records.
+ *
+ * A payment's extras count only if they add up. Earlier releases ignored that field, so a
+ * payment that equals the order's amount pays it in any case. They also must not predate the
+ * shop's last change of the extras (extras_version). Comparing with the order's own version
+ * would reject honest payments after an extension or a note. */
 #include "engine/orders/order_extras.h"
 
 #include "engine/state/derived.h"

@@ -4,7 +4,16 @@
  * in the order of enum result → must succeed: units reserved, order written, event queued, deadline
  * set.
  *
- * The key of a placed order is kept in the order itself; that of a refusal by idempotency.c. */
+ * The key of a placed order is kept in the order itself; that of a refusal by idempotency.c.
+ *
+ * amount_max is checked here, because only the engine knows the current price. It is a maximum,
+ * so that a price reduction does not fail the order. A refusal names the buyer's unpaid order,
+ * because a buyer who lost a response and retried with a new key would otherwise hold units
+ * without knowing it.
+ *
+ * An order that costs nothing is paid immediately, unless its sale has free_orders_wait. Since
+ * format 3, older clients can still confirm it with a payment of 0, or cancel it before its
+ * deadline. */
 #include "engine/orders/order_place.h"
 
 #include "engine/event_queue.h"

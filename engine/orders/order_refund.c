@@ -11,7 +11,11 @@
  *
  * Money can come again, too (order_regain): a refund failed at the payment platform, or a dispute was won. Its event
  * is that of a partial refund of less than nothing, so sums over refunds stay right. Since format 5 the units that left the
- * stock with the last refund count as sold again then. */
+ * stock with the last refund count as sold again then.
+ *
+ * Restocked units are not restored, because they may have been sold since. Before format 6, a
+ * won dispute also restores units whose chargeback only offset missing ones, and these must be
+ * written off again. */
 #include "engine/orders/order_refund.h"
 
 #include "engine/event_queue.h"

@@ -1,7 +1,9 @@
 /* The texts of an order besides its reference (proto/record/order_text.h). They stand beside its record, packed: number, length,
  * bytes, and so on to a number 0. So a new one needs no table of its own. Since format 3.
  *
- * An event keeps those that the order had then. */
+ * An event keeps those that the order had then.
+ *
+ * A new kind of text needs a new data format, because older programs do not know its number. */
 #include "engine/orders/order_texts.h"
 
 #include "engine/orders/order_details.h"

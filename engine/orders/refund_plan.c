@@ -1,7 +1,10 @@
 /* A refund names order lines, an amount of money, both, or neither, which is everything.
  *
  * Without an amount, an order line gives back its price, less its share of the order's discounts. Charges such as delivery go
- * back with the last unit, or as an amount. */
+ * back with the last unit, or as an amount.
+ *
+ * Without that share, a buyer could return the discounted half of an order for its full price.
+ * Charges are not divided, because holdfast cannot tell tax from delivery. */
 #include "engine/orders/refund_plan.h"
 
 #include "engine/orders/fingerprint.h"

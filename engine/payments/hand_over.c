@@ -1,5 +1,5 @@
 /* A guest signs up while the checkout is open, and the platform goes on naming the guest's order. Its events apply to the new
- * order, as if they had named it. Since format 5. docs/internals/adr/0076. */
+ * order, as if they had named it. Since format 5. docs/internals/design/sales.md. */
 #include "engine/payments/hand_over.h"
 
 #include "engine/orders/fingerprint.h"

@@ -21,7 +21,11 @@
  * the order, or the ID of the order's payment, is gone.
  *
  * Under format 1 there is no list, no payment without an order, and no correction: events are all
- * that tells of money to return. */
+ * that tells of money to return.
+ *
+ * The engine recognizes a restore by the jump of the log index, and keeps one range of indexes
+ * around all restores. It can include orders that were not lost, but is consulted only for
+ * orders that are not found. */
 #include "engine/payments/payment.h"
 
 #include "engine/event_queue.h"

@@ -1,5 +1,5 @@
 /* A bank debit or a transfer takes days. In a sale with pending_payment_timeout_ms, the order waits for it.
- * docs/internals/adr/0075.
+ * docs/internals/design/sales.md.
  *
  *     unpaid ──a payment is under way──> held ──the last such payment fails──> unpaid, with its earlier deadline
  *

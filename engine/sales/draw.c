@@ -1,10 +1,16 @@
-/* Draws: entries close, their list is sealed, a public value ranks them. docs/internals/adr/0053.
+/* Draws: entries close, their list is sealed, a public value ranks them.
+ * docs/internals/design/sales.md.
  *
  *     open ──draws_ms──> sealing ──> sealed ──COMMAND_SALE_DRAW──> ranking ──> done
  *
  * Sealing and ranking take DRAW_STEP entries a batch, in the order of their ids. From draws_ms on the
  * tree of draws does not change: who leaves stays in it. Only clearing a rehearsal, and forgetting a
- * sale that is over, take entries out; then the list ends early, and nobody needs it. */
+ * sale that is over, take entries out; then the list ends early, and nobody needs it.
+ *
+ * The seal is the SHA-256 of the ids of all waiting entries in ascending order, each as 16 hex
+ * digits and a line feed. A rank is the first 8 bytes, big-endian, of SHA-256(value, line feed,
+ * sale id, line feed, entry id in hex). Ties are ordered by id. An entry id is a prefix of the
+ * SHA-256 of the cluster's secret seed and the log position, so users cannot choose it. */
 #include "engine/sales/draw.h"
 
 #include <sodium.h>

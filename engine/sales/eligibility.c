@@ -6,7 +6,10 @@
  * shop can do so before the window opens, and while the sale is a draft.
  *
  * A right can have an end (since format 2): from then on its user cannot order. If there is no order that
- * is live or paid, the right is taken away, and counts no longer: somebody else can have it. */
+ * is live or paid, the right is taken away, and counts no longer: somebody else can have it.
+ *
+ * These revocations may fill only half of the event backlog, so that orders still have room. A
+ * sale's open_to_all_at needs no work per member: it is one comparison per order. */
 #include "engine/sales/eligibility.h"
 
 #include "engine/event_queue.h"

@@ -1,4 +1,5 @@
-/* Entries of the line: users enter it with a wish, wait, and leave it. docs/internals/adr/0053.
+/* Entries of the line: users enter it with a wish, wait, and leave it.
+ * docs/internals/design/sales.md.
  *
  *     enter ──> waiting ──its turn (turns.c)──> ordered
  *                  ├──leave──> left

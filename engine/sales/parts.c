@@ -1,6 +1,6 @@
 /* A SKU with parts has no stock of its own. Orders name it, and each move of its units (stock.c) moves those of its parts.
  * Parts are fixed when the SKU is created and have no parts themselves, so there is no cycle, and an order gives back exactly
- * what it took. docs/internals/adr/0077.
+ * what it took. docs/internals/design/sales.md.
  *
  * This file derives what is shown of such a SKU: each figure is what the scarcest part allows. */
 #include "engine/sales/parts.h"

@@ -2,7 +2,12 @@
  *
  * A sale is named by admins and stays. A closed one can go on as long as nothing was forgotten after
  * its end (before format 2: never). Replacing the definition concerns what comes after it: placed
- * orders keep their units, prices and deadlines, even of a SKU that is no longer on offer. */
+ * orders keep their units, prices and deadlines, even of a SKU that is no longer on offer.
+ *
+ * After its retention a sale cannot reopen, because the engine has forgotten who ordered how
+ * much. One that an operator closed reopens only on request, so that a program that resends its
+ * definition does not undo the closing. A draft is a flag and not a phase, because programs
+ * switch on the existing phases. */
 #include "engine/sales/sale_command.h"
 
 #include "engine/sales/draw.h"

@@ -5,7 +5,12 @@
  * many, why. The event carries all of it, inline: nothing else in the state remembers a change.
  *
  * An adjustment and a count are refused when they would take units that orders hold: it may be a slip,
- * or units that somebody wants for something else. A write-off says that they are gone. */
+ * or units that somebody wants for something else. A write-off says that they are gone.
+ *
+ * The orders that a write-off affects are computed on request. Marking them would scan all
+ * orders in one log entry, and miss those in PostgreSQL. While units are missing, a refund
+ * without restocking does not subtract them again, so goods that come back broken then must be
+ * written off manually. */
 #include "engine/sales/stock_change.h"
 
 #include "engine/event_queue.h"

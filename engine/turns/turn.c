@@ -1,4 +1,4 @@
-/* The rules of turns since data format 6. docs/internals/adr/0053.
+/* The rules of turns since data format 6. docs/internals/design/sales.md.
  *
  * An entry fits if every part of its SKU has enough free units, counting the oversell allowance of its own offer. The earliest
  * entry that fits has its turn; entries of older sales are earlier.
@@ -7,7 +7,12 @@
  * a kit even if that fits already, because another of its parts may be kept for an earlier entry.
  *
  * The time belongs to the units, not to the entry: it begins when they come back, or when the sale opens or is
- * drawn. Units that have been on sale are not kept again, so nothing that buyers do to the waiting line renews it. */
+ * drawn. Units that have been on sale are not kept again, so nothing that buyers do to the waiting line renews it.
+ *
+ * Nothing is kept if the sale would close meanwhile, because the units would stay unsold. A kit
+ * keeps only the parts for which it is the first entry; otherwise buyers could alternate between
+ * two kits and withhold a shared part. Each part has its own time, so that an early hold on a
+ * plentiful part cannot shorten that on a scarce one. */
 #include "engine/turns/turn.h"
 
 #include "engine/sales/parts.h"

@@ -1,4 +1,5 @@
-/* Turns: free units go to whoever waits for them, before they are on sale. docs/internals/adr/0053.
+/* Turns: free units go to whoever waits for them, before they are on sale.
+ * docs/internals/design/sales.md.
  *
  * A part is a SKU with stock of its own. After the commands of a batch, each part that is due is looked at: entries become
  * orders until none fits or the batch has done its share. A part is due when its stock has changed, an entry has come or gone,

@@ -1,4 +1,8 @@
-/* Gives waiting entries their turns after the commands of a batch. turn.c describes the rules. */
+/* Gives waiting entries their turns after the commands of a batch. turn.c describes the rules.
+ *
+ * A turn's order takes one of the last positions of the log entry, in ascending sequence,
+ * because lists are merged by id. Its expiry gives no strike, because a turn can come while the
+ * user is asleep. */
 #include "engine/turns/turns_run.h"
 
 #include "engine/orders/order_place.h"

@@ -1,5 +1,5 @@
 /* Notices a cluster that was founded again under the same id, after all its nodes had lost their data.
- * docs/internals/adr/0010
+ * docs/internals/design/replication.md
  *
  * Each founding draws a random number that is part of the replicated state, and nodes report it as founding_id. It is the
  * same on every node that has any state, however far behind, so a difference is never a matter of timing. The clients of

@@ -1,3 +1,7 @@
+/* See link_handshake.h. Both MACs cover both nonces, so a recorded handshake cannot be replayed.
+ * Their labels differ, so a MAC cannot be reflected to its sender. They also cover the versions,
+ * the service and all ids, so an intermediary cannot downgrade the version or change an
+ * identity. */
 #include "net/link/link_handshake.h"
 
 #include <sodium.h>

@@ -1,3 +1,14 @@
+/* Describes each command body once, for encoding, decoding and validation. A command that does
+ * not use a later field keeps its earlier bytes. Later fields are announced as follows:
+ *
+ * - Any command: by the bits 64 and 128 of the kind (command.h), so kinds must stay below 64.
+ * - An order: by the mask after the reference (PLACE_*). A replacement has a negative number in
+ *   place of the price, and a description uses the highest bits of its mask of texts.
+ * - A payment report, a SKU and a recalled order: the fields of formats 5 and 6 follow without a
+ *   mask. An older program stops at the format raise before it reads one.
+ * - A sale: see command_sale.c.
+ *
+ * An unknown bit gives COMMAND_NEWER, which is handled like an unknown kind. */
 #include "proto/command/command.h"
 
 #include "base/check.h"
@@ -435,7 +446,7 @@ static void code_credential(struct codec *c, struct str *name)
     code_rule(c, c->wrong || credential_name_is_valid(text));
 }
 
-/* Whoever adds a field at the end of a body: docs/internals/adr/0019-versions-and-upgrades.md. */
+/* Before you add a field to a body, read docs/internals/design/engine.md. */
 static void code_body(struct codec *c, struct command *p)
 {
     bool denies = p->kind == COMMAND_DENY_PUT;

@@ -1,4 +1,9 @@
-/* See held_back.h. */
+/* See held_back.h.
+ *
+ * Counts and imports on a restored cluster read the ledger, so they depend on PostgreSQL.
+ * Programs of earlier releases, and imports in data format 1, ignore held-back units. If a lost
+ * order is released between a count and its retry, the retry is a different command and gets
+ * IDEMPOTENCY_KEY_REUSED. */
 #include "proto/record/held_back.h"
 
 #include <inttypes.h>

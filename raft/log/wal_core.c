@@ -1,3 +1,12 @@
+/* See wal_core.h. A new segment is written under a temporary name, synced, and renamed to a
+ * spare. To use a spare, the log syncs its header, renames it and syncs the directory. Segments
+ * are recycled one at a time, so a crash never leaves a hole. Pre-zeroing gave three times as
+ * many synced writes as allocating alone.
+ *
+ * The salt is random, so client bytes cannot imitate a header. A write's digest binds its
+ * records to it, because an unwritten sector could otherwise expose a valid record of an earlier
+ * write. A vote fits into one sector, so its damage is never mistaken for a torn write. Recovery
+ * syncs a segment before trusting it, because its data may exist only in the page cache. */
 #include "raft/log/wal_core.h"
 
 #include <errno.h>

@@ -2,7 +2,11 @@
  * fetched by the loop's thread (DEFER_TASKRUN: it is never interrupted for it).
  *
  * Failure modes: Linux 6.18 on overlayfs now and then ends a write without a mark. So the loop
- * also looks every LOOK_MS. */
+ * also looks every LOOK_MS.
+ *
+ * This gave 5 to 8% more orders than the thread. A linked fdatasync instead of O_DSYNC gave 10%
+ * fewer, because the kernel runs it on a thread. Plain non-blocking appends return EAGAIN on
+ * common file systems. */
 #include "raft/log/wal_flight.h"
 
 #include <errno.h>

@@ -16,7 +16,7 @@
  *
  * Anything else is damage: a bit that flipped, a lost or misdirected write, a missing file. The log
  * is never shortened to make it fit. One kind cannot be told from a crash: damage of whole sectors
- * of the very last write before one (docs/internals/adr/0004, 0014).
+ * of the very last write before one (docs/internals/design/storage.md).
  *
  * Two passes per segment: judge it (segment_scan), then, with only its used part kept in memory,
  * apply it to what came before (segment_replay). */

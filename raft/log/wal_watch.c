@@ -1,3 +1,6 @@
+/* See wal_watch.h. Before the watchdog ends the process it shuts down the links, because a
+ * thread in a hanging system call keeps all files open even after _exit. The directory stays
+ * locked, because that write may still complete. At startup the log is read without a deadline. */
 #include "raft/log/wal_watch.h"
 
 #include <stdio.h>

@@ -1,4 +1,5 @@
-/* clock: the cluster's time, as the leader stamps it on batches. docs/internals/adr/0008-cluster-clock.md
+/* clock: the cluster's time, as the leader stamps it on batches.
+ * docs/internals/design/replication.md
  *
  * What it owns: how far the cluster's time is ahead of this node's steady clock (clock_peers.h).
  * What it refuses: to read clocks (they are arguments), to let a wrong clock of one node move

@@ -1,5 +1,5 @@
 /* clock_agreement: what a majority of clocks says. Marzullo's algorithm (as in NTP, RFC 5905
- * §11.2.1, and in TigerBeetle) on intervals that are given. docs/internals/adr/0008-cluster-clock.md.
+ * §11.2.1, and in TigerBeetle) on intervals that are given. docs/internals/design/replication.md.
  *
  * What it owns: the choice. What it refuses: to know where an interval comes from or what it
  * measures; to read clocks.

@@ -1,3 +1,9 @@
+/* See audit_copy.h. An entry's id is its log index and its position in the batch, so ids
+ * increase even across a restore, and copying needs neither acknowledgement nor fencing.
+ *
+ * A file of changes could fill the ring faster than it is copied. The leader therefore answers
+ * BUSY to a frame with several commands of one author while half of the ring is waiting and the
+ * copy advances. Single commands never wait. */
 #include "server/group/audit_copy.h"
 
 #include <stdlib.h>

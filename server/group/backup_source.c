@@ -1,5 +1,9 @@
 /* Reads of the log must not slow orders down. Records are copied from memory as they are, and the
- * tick answers at most one request, so all readers together get NODE_LOG_READ_SIZE_MAX per tick. */
+ * tick answers at most one request, so all readers together get NODE_LOG_READ_SIZE_MAX per tick.
+ *
+ * No-ops and configurations are included, because only contiguous indexes prove that nothing is
+ * missing. Reports are not replicated, because each would create a log entry that has to be
+ * saved in turn. Their age does not use cluster time, which stands still during a hold. */
 #include "server/group/backup_source.h"
 
 #include <stdlib.h>

@@ -23,7 +23,10 @@
  * failure in a row. When the source is gone the pull ends at once, so that this node takes part in the
  * election, and nothing waits. Between commit point and end there is no state in memory: reads are
  * refused (group.engine_absent), and what goes wrong ends the process; the next start loads the new
- * checkpoint. So one state fits in memory, not two. */
+ * checkpoint. So one state fits in memory, not two.
+ *
+ * Only the leader is a source, because followers take their checkpoints at different indexes. If
+ * the source's LMDB map must grow, its pins end and the install starts over. */
 #include "server/group/install.h"
 
 #include <inttypes.h>

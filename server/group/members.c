@@ -1,4 +1,4 @@
-/* Requests to change who the members are (docs/internals/adr/0012).
+/* Requests to change who the members are (docs/internals/design/replication.md).
  *
  * What it owns: the one change of the configuration that is under way here, and the sentence for
  * each way in which it can end. What it refuses: to decide whether a change is safe

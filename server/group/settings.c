@@ -1,5 +1,5 @@
 /* Changing a setting of the whole cluster, because an administrator asked for it: raising the format in
- * force (docs/internals/adr/0019), saying that there is no PostgreSQL (docs/internals/adr/0040), or ending the hold
+ * force, saying that there is no PostgreSQL, or ending the hold
  * of a restored cluster (hold.h).
  *
  * What it owns: the one request that is under way here, and the rules that need more than the state

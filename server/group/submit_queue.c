@@ -1,6 +1,10 @@
 /* See submit_queue.h. A batch is in one of three lists:
  *
- *     free ──► queued (the last one is being filled) ──► in flight (in log order) ──► free */
+ *     free ──► queued (the last one is being filled) ──► in flight (in log order) ──► free
+ *
+ * Waiting for nine tenths of the commands instead of half gave 9% more orders, but nearly
+ * doubled the median latency. No fixed interval suits both 64 and 256 clients. Busy polling, CPU
+ * pinning and batching delays in the gateway gave no gain. */
 #include "server/group/submit_queue.h"
 
 #include <stdlib.h>

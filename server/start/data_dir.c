@@ -1,3 +1,6 @@
+/* See data_dir.h. A rebuild never deletes data. If the directory cannot be renamed, its contents
+ * move to a subdirectory, the identity first, so that no node starts from a half-moved
+ * directory. */
 #include "server/start/data_dir.h"
 
 #include <dirent.h>

@@ -1,3 +1,16 @@
+/* See founding_rule.h. Founding is safe for these reasons:
+ *
+ * - A majority has every committed entry, and every listed member is asked. A leader that is
+ *   missing from the list connects, and so prevents the founding.
+ * - The node may have voted before it lost its disk. It starts in the newest reported term and
+ *   grants no vote in it, so no term has two leaders.
+ * - A node that founds on an outdated answer has not voted or acknowledged anything yet. Raft
+ *   treats it like any follower that is behind.
+ * - `state new` is durable before the first entry, so a crash in between leads back to waiting.
+ *
+ * PostgreSQL is not asked, because a node may have none. Nodes of releases without this rule
+ * begin immediately with --new-cluster, and refuse a directory in `state waiting` or `state
+ * told`, which is empty and can be removed. */
 #include "server/start/founding_rule.h"
 
 #include <stdio.h>

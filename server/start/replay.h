@@ -1,5 +1,5 @@
 /* replay: computes the state at any moment from a backup folder, by applying the archived log to a
- * snapshot. It works offline. docs/internals/adr/0013-backups.md explains the design.
+ * snapshot. It works offline. docs/internals/design/backups.md explains the design.
  *
  * Happy path: replay_open loads a snapshot → replay_step applies one log entry after the other,
  * without leaving out an index → replay_save writes an ordinary snapshot file. replay_to does the

@@ -1,5 +1,5 @@
 /* restore: a data directory from a snapshot, as a member of a new cluster. Offline: holdfastd is
- * started on it afterwards. docs/internals/adr/0013-backups.md tells why each thing is as it is.
+ * started on it afterwards. docs/internals/design/backups.md tells why each thing is as it is.
  *
  * Happy path: the snapshot is loaded and proved → its state becomes that of the new cluster
  * (engine_rebase) → a checkpoint of it, whose position lies at least RESTORE_INDEX_GAP behind the snapshot's

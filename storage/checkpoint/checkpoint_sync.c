@@ -2,9 +2,10 @@
  *
  * When a transaction is committed LMDB hands all its pages to the kernel, calls fdatasync, and
  * writes its root. That is hundreds of megabytes at once, and whoever else syncs on this disk, the
- * log above all, waits for a fifth of a second and more (docs/internals/adr/0007). LMDB has no hook there. So
- * this file takes the place of fdatasync for the whole program: on a thread that wants it the file
- * is first written in pieces, with a rest after each, so that little is left for the sync itself.
+ * log above all, waits for a fifth of a second and more (docs/internals/design/storage.md). LMDB
+ * has no hook there. So this file takes the place of fdatasync for the whole program: on a thread
+ * that wants it the file is first written in pieces, with a rest after each, so that little is left
+ * for the sync itself.
  * Elsewhere it is the one of the C library.
  *
  * Happy path: checkpoint_sync_pace(pace) → mdb_txn_commit → fdatasync below →
@@ -12,7 +13,11 @@
  *
  * Failure modes: what the kernel tells of a failed write it tells once, to the first who waits for
  * it; so an error of a piece is an error of this fdatasync. A file system that cannot write a part
- * of a file: all is left to the sync. */
+ * of a file: all is left to the sync.
+ *
+ * LMDB's options do not help. With MDB_NOSYNC it writes the root before the data is durable, and
+ * with MDB_WRITEMAP the commit touches every page again. Several small transactions would not be
+ * atomic. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>

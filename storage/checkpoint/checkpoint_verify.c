@@ -19,7 +19,10 @@
  * state tells), and bytes that nobody reads.
  *
  * Layout: LMDB 0.9 data version 1 on a little-endian machine with 8-byte pointers, as in its
- * mdb.c. */
+ * mdb.c.
+ *
+ * The `owner` record is a separate safeguard. Without it, another node's checkpoint could match
+ * the log by chance, or look like an interrupted install and make the node drop its log. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>

@@ -34,7 +34,7 @@ foreach guard : [['n1', 60, 1], ['n2', 60, 1], ['n6', 900, 200], ['n10', 150, 10
     args: ['--disable-guard', guard[0], '--count', guard[1].to_string(), '--seed', guard[2].to_string(),
       '--expect-violation', '--quiet'])
 endforeach
-# Clusters that begin by the rule of docs/internals/adr/0010, with emptied nodes that are told to begin anew; and what
+# Clusters that begin by the rule of docs/internals/design/replication.md, with emptied nodes that are told to begin anew; and what
 # becomes of them when nobody asks whether there are data.
 test('sim founding', sim, suite: 'sim', timeout: 600,
   args: ['--founding', '--seed', '5001', '--count', '200', '--duration', '8', '--twice-every', '25', '--quiet'])

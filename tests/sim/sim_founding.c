@@ -1,6 +1,7 @@
-/* sim_founding: nodes begin as in production (docs/internals/adr/0010), with --founding. Every node has the flag
- * --new-cluster for all of its life: it starts blank, asks the others, and founds when the rule of
- * server/start/founding_rule.h says so; one whose disk was lost is told to begin, too.
+/* sim_founding: nodes begin as in production (docs/internals/design/replication.md), with
+ * --founding. Every node has the flag --new-cluster for all of its life: it starts blank, asks the
+ * others, and founds when the rule of server/start/founding_rule.h says so; one whose disk was lost
+ * is told to begin, too.
  *
  * Worse than real: an answer counts for as long as the asker lives, and one member is asked at a
  * time, so that what they say is of different moments. With --disable-guard founding nobody is

@@ -328,8 +328,8 @@ static void log_refuses(struct sim_node *n, enum sim_log_outcome outcome, const 
     sim_push(s, 1000 + sim_below(s, 500000), SIM_RESTART, n, 0, 0, NULL, 0);
 }
 
-/* Refilling with the oldest part of the log of a cluster that began with this voter alone (ADR
- * 0010). */
+/* Refilling with the oldest part of the log of a cluster that began with this voter alone
+ * (raft/driver_refill.c). */
 static bool knows_no_other_voter(const struct sim_node *n, const struct wal_recovered *recovered)
 {
     const struct replica_position *p = &n->kept[0].position;

@@ -1,4 +1,5 @@
-/* Old orders are pruned (holdfastctl order prune, docs/internals/adr/0040): the administrator's side, and what must hold.
+/* Old orders are pruned (holdfastctl order prune, docs/internals/design/postgresql.md): the
+ * administrator's side, and what must hold.
  *
  * The command that stops old orders from coming back is one of the machine's (workload/commands.c). Once an engine has applied
  * it, the administrator asks which orders are in memory, and deletes the rows of all others that it names. What must hold

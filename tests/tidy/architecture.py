@@ -24,8 +24,8 @@ MAY_INCLUDE = {
     "tools": {"base", "proto", "net"},
 }
 # The doors beside the rule, all for what the CLI does without a node: migrations; a snapshot's file; a data
-# directory from one (docs/internals/adr/0013); looking at a data directory (docs/internals/adr/0014); trying a webhook (docs/internals/adr/0029);
-# and one way for all to connect to PostgreSQL (docs/internals/adr/0006).
+# directory from one; looking at a data directory; trying a webhook;
+# and one way for all to connect to PostgreSQL.
 EXCEPTIONS = {("relay", "storage/postgres/connection/connect.h"), ("tools", "storage/postgres/connection/connect.h"),
               ("tools", "storage/postgres/schema/migrate.h"), ("tools", "storage/postgres/connection/servers.h"),
               ("tools", "storage/checkpoint/snapshot.h"), ("tools", "server/start/restore.h"), ("tools", "server/start/data_dir.h"),

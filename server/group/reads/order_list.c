@@ -1,4 +1,9 @@
-/* See order_list.h. */
+/* See order_list.h.
+ *
+ * A filter scans a bounded number of rows, because every change would have to update an index on
+ * the status. An index by time in memory would slow every order, and an abandoned list would
+ * hold a database snapshot open. Lists are merged only on request, because the audit needs
+ * memory alone. */
 #include "server/group/reads/order_list.h"
 
 #include <stdlib.h>

@@ -1,6 +1,10 @@
 /* See connect.h: from the URL to the hosts, and from host to host. libpq could do this, too, but
  * not without blocking: PQconnectStart resolves names, and PQconnectPoll never leaves a silent
- * host. */
+ * host.
+ *
+ * Its default also accepts a standby. CONNECT_SESSION is for callers that rely on session
+ * settings and advisory locks. The other purposes apply their settings inside a transaction, so
+ * they work through any pooler. */
 #include "storage/postgres/connection/connect.h"
 
 #include <netdb.h>

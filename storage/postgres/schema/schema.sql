@@ -1,5 +1,5 @@
 -- The schema of every database. The comments on tables and columns are published as docs/reference/sql-columns.md.
--- docs/internals/adr/0006-persister.md tells why it looks like this.
+-- docs/internals/design/postgresql.md tells why it looks like this.
 -- Runs in one transaction, in a new database and in one of an earlier release, so each statement leaves alone what is there; a
 -- table that is there gets its newer columns from older.sql.
 --

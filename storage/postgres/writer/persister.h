@@ -36,7 +36,7 @@
 
 #define SHARD_ELSEWHERE UINT64_MAX /* as a watermark: nothing of the shard is to be written here */
 
-/* Which of the cluster's PostgreSQL servers it is (docs/internals/adr/0006-persister.md). */
+/* Which of the cluster's PostgreSQL servers it is (docs/internals/design/postgresql.md). */
 enum persister_place {
     PERSISTER_ONLY,    /* all shards lie there */
     PERSISTER_FIRST,   /* those that were not moved */

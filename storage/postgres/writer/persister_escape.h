@@ -1,5 +1,5 @@
 /* persister_escape: text for a database that lacks some characters, because its encoding is not
- * UTF8 (docs/internals/adr/0006-persister.md).
+ * UTF8 (docs/internals/design/postgresql.md).
  *
  * Each character beyond ASCII is written as JSON would escape it: "ł" becomes "\u0142". Whoever
  * reads the row can tell what it was, and the events around it are not held up. */

@@ -1,4 +1,8 @@
-/* See persister_pace.h. */
+/* See persister_pace.h.
+ *
+ * The delay is limited because webhooks and the audit wait for the window, and a restore cannot
+ * learn its events from PostgreSQL. The events are limited because lists by status merge at most
+ * 4,096 unwritten changes. Gathering also ends before it could cause BACKLOG_FULL. */
 #include "storage/postgres/writer/persister_pace.h"
 
 void pace_init(struct pace *p, uint32_t shards, uint32_t held)

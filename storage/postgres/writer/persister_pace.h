@@ -1,4 +1,5 @@
-/* persister_pace: when the next window is written that is not full (docs/internals/adr/0006-persister.md).
+/* persister_pace: when the next window is written that is not full
+ * (docs/internals/design/postgresql.md).
  *
  * Each transaction costs PostgreSQL as much as dozens of orders do, so events are gathered while they come fast. A window
  * delays the next one in proportion to its events. Above 1000 / PACE_EVENT_MS events per second, each window is therefore

@@ -11,7 +11,20 @@
  * advance comes first: it locks the watermarks, so that the fence of a later leader waits for this
  * transaction, and no row is written by one that is too late. The watermarks must be exactly where
  * this stream left them: a transaction of an earlier connection, still under way in the server when
- * its answer was given up, either commits before and makes this one fail, or fails itself. */
+ * its answer was given up, either commits before and makes this one fail, or fails itself.
+ *
+ * Two lanes each write half of the shards, because one backend would be the bottleneck. They use
+ * simple queries, because libpq's pipeline mode forbids COPY. Binary rows need no escaping.
+ * Large windows spread the cost of opening the partitions: 16,384 events need 15 to 25% less CPU
+ * time per order than 4,096 (persister_bench).
+ *
+ * Events are acknowledged only after all watermarks have advanced, every 0.2 to 2 s. Small
+ * windows advance only those of their own shards, because any open transaction, such as
+ * pg_dump's, keeps old row versions that each update must walk over.
+ *
+ * Sequence numbers cannot reveal a database that is ahead, because a new leader may not yet have
+ * applied what its predecessor wrote. A stream therefore first checks that the events under a
+ * watermark happened at or before its log index. */
 #include "storage/postgres/writer/persister_stream.h"
 
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Wrong clocks in a cluster of real nodes: a sale with a payment timeout of seconds goes on, and no reservation
-ends early or late by more than 100 ms (docs/internals/adr/0008).
+ends early or late by more than 100 ms (docs/internals/design/replication.md).
 
     clock.py BUILD_DIR [NAME …]             all scenarios on one cluster, or those named
     clock.py BUILD_DIR --jumps 200          the long form: so many jumps of wall clocks, one at a time

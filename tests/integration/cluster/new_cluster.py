@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How a cluster begins (docs/internals/adr/0010): once, by one command, and never beside a member that has data.
+"""How a cluster begins: once, by one command, and never beside a member that has data.
 
 Usage: new_cluster.py BUILD [NAME ...]     NAME: a test function below
 """

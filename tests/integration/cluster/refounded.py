@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All nodes lose their data, and an empty cluster is to begin under the same id (docs/internals/adr/0010).
+"""All nodes lose their data, and an empty cluster is to begin under the same id.
 
 Usage: refounded.py BUILD [NAME ...]     NAME: a test function below
 """

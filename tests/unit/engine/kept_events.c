@@ -1,5 +1,6 @@
-/* The two upper bounds of events that stay in memory after PostgreSQL has them (docs/internals/adr/0006): their number, and the
- * changes of sales among them. What is within them can be written again; a shop can always change its sales. */
+/* The two upper bounds of events that stay in memory after PostgreSQL has them
+ * (docs/internals/design/postgresql.md): their number, and the changes of sales among them. What is
+ * within them can be written again; a shop can always change its sales. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

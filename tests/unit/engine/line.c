@@ -1,5 +1,5 @@
 /* The tree that orders entries, against a list; what a million entries cost; a draw that takes several
- * batches, computed again as docs/internals/adr/0053 tells everybody to. */
+ * batches, computed again as docs/guides/waiting-line.md tells everybody to. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,6 @@
 /* The gateway's own refusals at the edges of time, to the millisecond: early_refusal.c and the real copies of hot_sales.c.
- * The node, the loop's clock and the way out to the buyer are played. docs/internals/adr/0049 */
+ * The node, the loop's clock and the way out to the buyer are played.
+ * docs/internals/design/gateway.md */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,5 @@
-/* What workers share, used by real processes that race and are killed. docs/internals/adr/0072 */
+/* What workers share, used by real processes that race and are killed.
+ * docs/internals/design/gateway.md */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

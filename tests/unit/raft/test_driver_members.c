@@ -1,4 +1,5 @@
-/* Changes of the membership (docs/internals/adr/0012) and members that lost their disk (docs/internals/adr/0010). */
+/* Changes of the membership and members that lost their disk
+ * (docs/internals/design/replication.md). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -6,7 +7,7 @@
 #include "base/log.h"
 #include "tests/unit/raft/driver_world.h"
 
-/* ---- membership: docs/internals/adr/0012 ---- */
+/* ---- membership ---- */
 
 /* Node 1 of three leads term 2; its no-op at 2 is committed. 2 and 3 are connected. */
 static struct world *leader_of_three(unsigned guards_off)
@@ -325,7 +326,7 @@ static void test_reads_go_on_when_voters_leave(void **state)
     world_destroy(w);
 }
 
-/* ---- a member that lost its disk: docs/internals/adr/0010 ---- */
+/* ---- a member that lost its disk ---- */
 
 static struct world *lost_disk(uint64_t id, unsigned guards_off)
 {
@@ -541,7 +542,7 @@ static void test_new_log_settles_when_durable(void **state)
     world_destroy(w);
 }
 
-/* ---- a new cluster: docs/internals/adr/0010 ---- */
+/* ---- a new cluster ---- */
 
 static void test_blank_node_founds(void **state)
 {

@@ -177,7 +177,7 @@ static void test_new_cluster_takes_the_agreed_wall_clock(void **state)
     assert_error_within(&w, -60, 0);
 }
 
-/* The hole of ADR 0008: all restart, and the first leader's wall clock is wrong. */
+/* All nodes restart, and the first leader's wall clock is wrong. */
 static void restart_with_wall_clock_off_by(int64_t off)
 {
     struct world w;

@@ -1,4 +1,4 @@
-/* When nodes without data may begin a cluster: docs/internals/adr/0010. */
+/* When nodes without data may begin a cluster: docs/internals/design/replication.md. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

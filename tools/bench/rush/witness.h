@@ -8,8 +8,9 @@
  *                             └─ held, for the oversold ones ─┘
  *
  * Whoever says "sold out" has looked at the stock between the first sending of the request and its answer, or, a gateway, at
- * a copy that was up to WITNESS_ALLOWED_MS older (docs/internals/adr/0049-reads-in-a-rush.md). So the refusal is wrong if a unit was free
- * at every moment of that time. The other way round, units were sold twice if more were held at one moment than there are.
+ * a copy that was up to WITNESS_ALLOWED_MS older (docs/internals/design/gateway.md). So the refusal
+ * is wrong if a unit was free at every moment of that time. The other way round, units were sold
+ * twice if more were held at one moment than there are.
  *
  * Both are proven, not guessed: no delay of the network or of this program makes what is right look wrong. Not everything that
  * is wrong can be proven: while the last units go, or return and go at once, nobody can tell from outside.

@@ -1,4 +1,4 @@
-/* The links between the orders of each exchange: see audit.h and docs/internals/adr/0076.
+/* The links between the orders of each exchange: see audit.h and docs/internals/design/sales.md.
  *
  * A chain is a paid order and the orders that its exchanges created. They can lie on different servers, so the rows are
  * compared here and not in SQL. Each shard of a snapshot has its own last event, so a chain that changed after the engine was

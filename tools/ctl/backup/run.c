@@ -1,4 +1,4 @@
-/* backup run: the continuous backup service. docs/internals/adr/0069-continuous-backup.md has the design.
+/* backup run: the continuous backup service. docs/internals/design/backups.md has the design.
  *
  * Each turn of its loop saves new log records (run_log.h), starts or collects a job (run_jobs.h), and
  * reports the state of the backup to every node. It ends only on a signal, or when its credential is

@@ -1,5 +1,6 @@
-/* cluster database: whether the cluster has PostgreSQL (docs/internals/adr/0040), and changing a setting of the
- * whole cluster. The leader decides (server/group/settings.c); what it refuses is printed in its words. */
+/* cluster database: whether the cluster has PostgreSQL (docs/internals/design/postgresql.md), and
+ * changing a setting of the whole cluster. The leader decides (server/group/settings.c); what it
+ * refuses is printed in its words. */
 #include <inttypes.h>
 
 #include "base/check.h"

@@ -1,6 +1,6 @@
 /* cluster format: which format is in force, what each member's program reads, and raising it
- * (docs/internals/adr/0019). The leader decides whether it may be raised (server/group/settings.c); what
- * it refuses is printed in its words. */
+ * (docs/internals/design/engine.md). The leader decides whether it may be raised
+ * (server/group/settings.c); what it refuses is printed in its words. */
 #include <inttypes.h>
 
 #include "base/check.h"

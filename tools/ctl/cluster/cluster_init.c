@@ -1,4 +1,4 @@
-/* cluster init: begins a cluster, once (docs/internals/adr/0010).
+/* cluster init: begins a cluster, once (docs/internals/design/replication.md).
  *
  *     ask any node for the list of members → look at each by itself → has PostgreSQL seen this cluster before?
  *     → say what will be done, confirm → migrate its databases → tell a node to begin → wait until one leads and all are ready

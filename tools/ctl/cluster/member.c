@@ -1,4 +1,5 @@
-/* member list, add, promote, demote, move, remove, replace: who the members of the cluster are (docs/internals/adr/0012).
+/* member list, add, promote, demote, move, remove, replace: who the members of the cluster are
+ * (docs/internals/design/replication.md).
  * And which of them leads: member move-leader, node drain|undrain.
  *
  * Each command looks at the configuration first, does what is missing step by step, and waits where

@@ -23,7 +23,12 @@
  * release 0.2.0 rely on that, and would otherwise oversell after an upgrade.
  *
  * A negative count is a backlog of orders, which were sold but cannot have been shipped. It counts as 0 and never raises
- * the total. */
+ * the total.
+ *
+ * Two cases are inexact. Without PostgreSQL, the payment time of an order that changed later is
+ * unknown; it counts as unshipped if its deadline was after the given time. An order whose
+ * deadline was extended by more than a day, and that was paid after that time, counts as
+ * shipped. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,5 @@
-/* persist adopt: a restored cluster takes over the old one's database (docs/internals/adr/0013-backups.md).
+/* persist adopt: a restored cluster takes over the old one's database
+ * (docs/internals/design/backups.md).
  *
  * The work is holdfast.adopt's (storage/postgres/schema/functions/adopt.sql), in one transaction on each PostgreSQL
  * server: either the databases are the restored cluster's and exactly at the snapshot, or nothing happened. Here the

@@ -1,14 +1,18 @@
 /* order prune: deletes old orders from PostgreSQL.
  *
  * What it owns: the order of the steps, by which no order is deleted that the cluster may still change
- * (docs/internals/adr/0040-orders-are-recalled.md). The rows are deleted by functions of the schema
+ * (docs/internals/design/postgresql.md). The rows are deleted by functions of the schema
  * (storage/postgres/schema/functions/prune.sql), a batch in each transaction.
  *
  * Happy path: which orders are old enough, and how many can go → the cluster no longer recalls orders of
  * that time → which of them it still has in memory → all others are deleted, shard by shard.
  *
  * Failure modes: interrupted at any point, the next run does what is left. Until then orders that are not
- * deleted yet can be read, but no longer changed. */
+ * deleted yet can be read, but no longer changed.
+ *
+ * Each batch adds its units and revenue to totals per shard, so the audit remains exact. Hiding
+ * rows and waiting would not be safe, because a standby or a recall can be delayed for any
+ * length of time. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -3,7 +3,10 @@
  * Happy path: its rows are copied, table by table → the source gives the shard up → what changed since is copied →
  * the target takes it → the source deletes its copy. Each arrow is a commit. What was interrupted is found by shard_find:
  * whoever gave the shard up keeps its rows until the target has it. After Ctrl-C it ends before the next step, and the
- * caller says where the shard is. */
+ * caller says where the shard is.
+ *
+ * Detaching the partitions waits for running queries and blocks new ones, so it gives up after
+ * one second and retries. All servers are locked against other moves and migrations meanwhile. */
 #include "tools/ctl/postgres/shard.h"
 
 #include <inttypes.h>

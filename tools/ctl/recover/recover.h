@@ -1,4 +1,5 @@
-/* recover: from a backup directory to a running cluster that is on hold. docs/internals/adr/0013-backups.md
+/* recover: from a backup directory to a running cluster that is on hold.
+ * docs/internals/design/backups.md
  *
  * Happy path: read the host's configuration (installation.c) → replay the backup into a temporary snapshot, or take that from
  * a bundle (source.c, bundle.c) → refuse whatever is wrong, without changing anything (guards.c, database.c) → print the plan

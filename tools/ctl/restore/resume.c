@@ -1,4 +1,4 @@
-/* cluster resume: a restored cluster begins to sell. docs/internals/adr/0070
+/* cluster resume: a restored cluster begins to sell. docs/internals/design/backups.md
  *
  * The command settles the losses again before it ends the hold. That changes nothing if `persist adopt` has finished, and
  * completes its work if it was interrupted or could not reach the cluster. */

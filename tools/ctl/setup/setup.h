@@ -1,4 +1,4 @@
-/* setup: turns six answers into a running host. docs/internals/adr/0073-setup.md
+/* setup: turns six answers into a running host. docs/internals/design/setup.md
  *
  * Happy path: collect the answers (answers.c) → check everything that can be wrong, without changing anything
  * (preflight.c, certificate.c, database.c) → print the steps that are not done yet → confirm → run them (steps.c) → check.

@@ -1,7 +1,7 @@
 /* The steps that change a host, in their order. Each looks at the host to see whether it is done.
  *
  * A cluster is founded exactly once, because the permission to found it is written into a new data directory, and the record
- * then says that this directory exists (docs/internals/adr/0073-setup.md). */
+ * then says that this directory exists (docs/internals/design/setup.md). */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
