@@ -9,6 +9,7 @@ import { messageOf } from "./errors.js"
 import { notifyNotDrawn } from "./mail/draw.js"
 import { warnStaff } from "./mail/queue.js"
 import { Mailer } from "./mail/send.js"
+import { catchUp, requestCatchUp } from "./payments/catch-up.js"
 import { guardDeadline } from "./payments/deadline.js"
 import { openSession } from "./payments/open.js"
 import { reconcile } from "./payments/reconcile.js"
@@ -58,6 +59,7 @@ export async function serve(service: Service): Promise<void> {
     const mailer = new Mailer(service)
     service.installation = await migrate(service.db)
     const { refusal } = await checkAtStart(service, mailer)
+    await requestCatchUp(service)
     const servers = [await listen(publicApp(service), config.listen, log, config.tls_file),
         await listen(privateApp(service), config.listen_private, log)]
     await jobs.retryNow()
@@ -66,6 +68,7 @@ export async function serve(service: Service): Promise<void> {
     jobs.work("payment", PLACES.payment, job => reconcile(service, job))
     jobs.work("mail", PLACES.mail, job => mailer.send(job))
     jobs.work("draw", PLACES.draw, job => notifyNotDrawn(service, job))
+    jobs.work("catch-up", PLACES.catchUp, job => catchUp(service, job))
     void keepHouse(service)
     setInterval(() => void keepHouse(service), HOUSEKEEPING_MS)
     log.info({ url: config.url }, "ready")

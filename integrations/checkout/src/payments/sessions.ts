@@ -79,14 +79,6 @@ export function metadataOf(service: Service, row: Omit<NewSession, "id">): Strip
     }
 }
 
-export async function adoptSession(service: Service, id: string, metadata: Stripe.Metadata | null): Promise<void> {
-    const { holdfast_checkout, order_id, sale_id, user_id, terms } = metadata ?? {}
-    if (holdfast_checkout !== service.installation || !order_id || !sale_id || !user_id || !terms) return
-    const extras = Object.entries(metadata ?? {}).filter(([name]) => name.startsWith("extra_")).sort()
-        .map(([, extra]) => JSON.parse(extra) as Extra)
-    await insertSession(service.db, { id, order_id, sale_id, user_id, terms: { ...JSON.parse(terms) as Terms, extras } })
-}
-
 export function isFromTestMode(id: string): boolean {
     return id.startsWith("cs_test_")
 }

@@ -3,8 +3,9 @@ import { verifyWebhook, type HoldfastEvent } from "@holdfast/client"
 import type { Request, Response } from "express"
 import type Stripe from "stripe"
 import { queueMail, warnStaff } from "../mail/queue.js"
+import { adoptSession } from "../payments/catch-up.js"
 import { nextLookAt } from "../payments/open.js"
-import { adoptSession, findSessions, reconcileSoon, requestPaymentJob, sessionChanged } from "../payments/sessions.js"
+import { findSessions, reconcileSoon, requestPaymentJob, sessionChanged } from "../payments/sessions.js"
 import type { Service } from "../service.js"
 
 /** It names its object, but has neither the metadata of a session nor the payment of a refund. */
@@ -54,7 +55,7 @@ async function receiveThinEvent(service: Service, { type, related_object }: Thin
     if (related_object) await sessionChanged(service, { id: related_object.id, status })
 }
 
-/** It reads only IDs, statuses and metadata, so the API version of the endpoint does not matter. */
+/** It reads only IDs, statuses, metadata and the buyer, so the API version of the endpoint does not matter. */
 export async function receiveStripeEvent(service: Service, request: Request, response: Response): Promise<void> {
     const event = verifyStripeEvent(service, request)
     if (!event) {
@@ -69,7 +70,7 @@ export async function receiveStripeEvent(service: Service, request: Request, res
     }
     const object = event.data.object as Partial<Stripe.Checkout.Session>
     if (object.object === "checkout.session" && object.id) {
-        await adoptSession(service, object.id, object.metadata ?? null)
+        await adoptSession(service, object)
         await sessionChanged(service, { ...object, id: object.id })
     } else if (typeof object.payment_intent === "string") {
         await reconcileSoon(service, "payment_intent", object.payment_intent)
