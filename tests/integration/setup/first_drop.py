@@ -123,6 +123,8 @@ def check_secrets(keeper):
            readable.stdout)
     expect(keeper.output("ps -o user:32= -p $(systemctl show --value -p MainPID holdfast-checkout)") == "holdfast-checkout\n",
            keeper.printed)
+    visible = keeper.output("ls /proc/$(systemctl show --value -p MainPID holdfast-checkout)/root/etc/holdfast")
+    expect(visible.split() == ["checkout.secret", "payment.secret", "user.secret"], f"the service sees {visible}")
     keeper.do([keeper.host], "cat /etc/holdfast-checkout/stripe.key", "holdfast-gateway", status=1)
     keeper.do([keeper.host], "psql holdfast -c 'SELECT FROM holdfast.orders'", "holdfast-checkout", status=1)
 
@@ -162,11 +164,14 @@ def check_second_name(keeper):
 
 
 def check_own_port(keeper):
-    """An installation of an earlier release keeps its port."""
+    """An installation of an earlier release keeps its port. It cannot move behind the gateway without trusting it."""
+    keeper.do([keeper.host], f"sed -i 's/^trusted_proxies/#&/' {CONFIG}; holdfast-checkout-setup", status=1)
+    expect("add trusted_proxies" in keeper.printed, keeper.printed)
     keeper.output(f"""sed -i -e 's|checkout.shop.example/shop|shop.example:8443|; s|127.0.0.1:8071|0.0.0.0:8443|' \\
-        -e 's|^trusted_proxies.*|tls_file = "/etc/holdfast/tls.pem"|; /^forward/d; /^picture/d' {CONFIG} /etc/holdfast/gateway.ini
-        systemctl restart holdfast-checkout holdfast-gateway""")
+        -e 's|#trusted_proxies.*|tls_file = "/etc/holdfast/tls.pem"|; /^forward/d; /^picture/d' {CONFIG} /etc/holdfast/gateway.ini
+        systemctl restart holdfast-gateway""")
     check_repeated(keeper)
+    keeper.output("systemctl restart holdfast-checkout")
     keeper.wait_for(HEALTH)
     keeper.ask("order drop di@buyer.example")
 
