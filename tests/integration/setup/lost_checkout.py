@@ -62,6 +62,14 @@ def check_upgrade(keeper):
     expect("does not include" not in keeper.output("holdfast-checkout-setup; holdfastctl check"), keeper.printed)
 
 
+def check_large_pictures(keeper):
+    """A picture that would leave no room for the keys does not make the export fail."""
+    picture = "/etc/holdfast-checkout/pictures/large.jpg"
+    keeper.output(f"truncate --size 16M {picture}")
+    disaster.export_configuration(keeper)
+    keeper.output(f"rm {picture}")
+
+
 def replace_host(old):
     safe, folder = old.folder / "safe", old.folder / "new"
     disaster.export_configuration(old)
@@ -107,6 +115,7 @@ def test(folder, package):
     old.wait_until_idle()
     check_upgrade(old)
     check_permissions(old)
+    check_large_pictures(old)
     old.output("cp runner.jpg /etc/holdfast-checkout/pictures")
     data, files = read_data(old), read_files(old)
     expect("Amsterdam" in data[-1], data)

@@ -19,8 +19,10 @@
 #include "base/check.h"
 #include "base/config/options.h"
 #include "tools/ctl/backup/config_host.h"
+#include "tools/ctl/core/services.h"
 
-#define BLANKS " \t"
+#define BLANKS       " \t"
+#define PICTURES_DIR SERVICES_CHECKOUT_DIR "/pictures"
 
 /* origin: the file that refers to the path, or NULL. */
 static void report_failure(struct config_collection *c, const char *path, const char *origin,
@@ -207,12 +209,33 @@ static void add_tree(struct config_collection *c, const char *base, const char *
     push(&list, top);
     while (list.count > 0) {
         char *next = list.items[--list.count];
-        if (add_one(c, next, origin)) {
+        if (add_one(c, next, origin) && strcmp(next, PICTURES_DIR) != 0) {
             push_children(c, next, &list);
         }
         free(next);
     }
     free((void *)list.items);
+}
+
+/* A few photos can fill the archive. They come last and are optional, so that the keys are still exported. */
+static void add_pictures(struct config_collection *c)
+{
+    const struct config_entry *folder = config_archive_find(&c->archive, PICTURES_DIR);
+    if (folder == NULL || folder->kind != CONFIG_DIRECTORY) {
+        return;
+    }
+    struct path_list pictures = {.count = 0};
+    size_t failures = c->failures;
+    push_children(c, PICTURES_DIR, &pictures);
+    for (size_t i = 0; i < pictures.count; i++) {
+        add_tree(c, "", pictures.items[i], NULL);
+        free(pictures.items[i]);
+    }
+    free((void *)pictures.items);
+    if (c->failures > failures) {
+        ctl_say("warning: the export lacks these pictures, so keep your own copy of " PICTURES_DIR);
+        c->failures = failures;
+    }
 }
 
 /* ---- references ---- */
@@ -309,4 +332,5 @@ void config_collect(struct config_collection *c, const char *const *paths, size_
         free(files.items[i]);
     }
     free((void *)files.items);
+    add_pictures(c);
 }
