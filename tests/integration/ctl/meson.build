@@ -43,7 +43,7 @@ test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.p
 test('ctl-recover', find_program('python3'), args: [files('recover.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay, faultio, faultclock], suite: 'cluster', priority: 1, timeout: 600)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
-  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'drop', timeout: 600)
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 
 # holdfastctl serve with the real programs. One test: tests/integration/ctl/serve.py build test_second_signal
 test('ctl-serve', find_program('python3'), args: [files('serve.py'), meson.project_build_root()],

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""The checkout service's database in the backup and in `holdfastctl recover --dir`, with the service's first schema.
+"""The checkout service's database in the backup and in `holdfastctl recover --dir`, with the service's schema.
 tests/integration/setup/lost_checkout.py has the service itself, on a host with systemd.
 
 Usage: recover_checkout.py BUILD
 """
 import contextlib
+import json
 import os
 import shutil
 import signal
@@ -20,7 +21,8 @@ from processes import wait
 from recover import PLAIN, Shop, damaged_copy
 from skips import require_postgres, skip_all
 
-SCHEMA = (harness.ROOT / "integrations/checkout/src/schema/1-first.ts").read_text(encoding="utf-8").split("`")[1]
+MIGRATIONS = sorted(harness.ROOT.glob("integrations/checkout/src/schema/*-*.ts"), key=lambda file: int(file.name.split("-")[0]))
+SCHEMA = ";".join(file.read_text(encoding="utf-8").split("`")[-2] for file in MIGRATIONS)
 
 
 def time_ms(dump):
@@ -52,8 +54,9 @@ class Checkout:
         self.server.sql("CREATE DATABASE checkout OWNER service")
 
     def migrate(self):
-        self.sql(f"""CREATE SCHEMA checkout; {SCHEMA}
-            GRANT USAGE ON SCHEMA checkout TO reader; GRANT SELECT ON ALL TABLES IN SCHEMA checkout TO reader""")
+        self.sql(f"""CREATE SCHEMA checkout; {SCHEMA};
+            GRANT USAGE ON SCHEMA checkout TO reader; GRANT SELECT ON ALL TABLES IN SCHEMA checkout TO reader;
+            GRANT SELECT ON ALL SEQUENCES IN SCHEMA checkout TO reader""")
 
     def sign_in(self, name):
         self.sql(f"INSERT INTO checkout.buyers VALUES ('{name}', '{name}@buyer.example', 'en')")
@@ -142,7 +145,10 @@ def check_interruption(checkout, backup):
 
 
 def check_restored(checkout, backup, dump, buyers):
-    result = checkout.host.recover(backup, says="min old).")["checkout"]
+    done = PLAIN.ctl(*checkout.host.words(backup), "-o", "json")
+    for advice in ("min old).", "restart the checkout service", "must begin with pi_", "Mark them as shipped"):
+        assert advice in done.stderr, done.stderr
+    result = json.loads(done.stdout)["checkout"]
     assert result["state"] == "restored" and round(unix_time(result["time"]) * 1000) == time_ms(dump), result
     assert checkout.buyers() == buyers
 

@@ -271,8 +271,9 @@ void recover_checkout_warn(const struct recovery *r)
 {
     if (r->checkout.state == CHECKOUT_NO_DUMP) {
         ctl_say("warning: " DATABASE " is NOT restored: the backup has no intact dump of it");
-        ctl_hint("if it is lost, add the folder " CHECKOUT_DUMPS_FOLDER
-                 " from another copy, and repeat this command");
+        /* In a merged folder, a dump of the new, empty database would be the newest. */
+        ctl_hint("if it is lost, move the backup's folder " CHECKOUT_DUMPS_FOLDER
+                 " away, put that of another copy in its place, and repeat this command");
     } else if (r->checkout.state == CHECKOUT_NO_URL) {
         ctl_say("warning: " DATABASE
                 " is NOT restored: backup.conf does not set " SERVICES_CHECKOUT_URL);
@@ -282,6 +283,8 @@ void recover_checkout_warn(const struct recovery *r)
         ctl_say("warning: " DATABASE
                 " is NOT restored: it is not the one that was backed up, but has buyers");
         ctl_hint("stop the service, run ALTER SCHEMA checkout RENAME TO checkout_old, and repeat "
-                 "this command");
+                 "this command. The service then forgets the payments in that schema: save its "
+                 "warehouse list first, and make their refunds in Stripe's dashboard. Drop "
+                 "the schema afterwards, because erasures do not reach it");
     }
 }

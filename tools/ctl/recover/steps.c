@@ -140,9 +140,25 @@ static void describe_checkout(struct setup *s, struct text *t)
     }
 }
 
+/* The backup continues in the folder of the checkout service's dumps, which root may have copied here. */
+static bool prepare_backup_directory(const struct setup *s)
+{
+    char path[sizeof s->backup_dir + sizeof CHECKOUT_DUMPS_FOLDER];
+    if (!files_exist(s, services[SERVICE_BACKUP].file)) {
+        return true;
+    }
+    snprintf(path, sizeof path, "%s/" CHECKOUT_DUMPS_FOLDER, s->backup_dir);
+    const struct passwd *user = host_user(s, services[SERVICE_BACKUP].user);
+    if (user != NULL && lchown(path, user->pw_uid, user->pw_gid) != 0 && errno != ENOENT) {
+        ctl_say("cannot change the owner of %s: %s", path, strerror(errno));
+        return false;
+    }
+    return host_prepare_directory(s, s->backup_dir, services[SERVICE_BACKUP].user, 0700);
+}
+
 static bool restore_checkout(struct setup *s)
 {
-    return recover_checkout_restore(recovery_of(s));
+    return prepare_backup_directory(s) && recover_checkout_restore(recovery_of(s));
 }
 
 /* ---- the node ---- */
@@ -241,26 +257,12 @@ static void describe_start(struct setup *s, struct text *t)
     }
 }
 
-/* The backup continues in the folder of the checkout service's dumps, which root may have copied here. */
-static bool prepare_backup_directory(const struct setup *s)
-{
-    char path[sizeof s->backup_dir + sizeof CHECKOUT_DUMPS_FOLDER];
-    snprintf(path, sizeof path, "%s/" CHECKOUT_DUMPS_FOLDER, s->backup_dir);
-    const struct passwd *user = host_user(s, services[SERVICE_BACKUP].user);
-    if (user != NULL && lchown(path, user->pw_uid, user->pw_gid) != 0 && errno != ENOENT) {
-        ctl_say("cannot change the owner of %s: %s", path, strerror(errno));
-        return false;
-    }
-    return host_prepare_directory(s, s->backup_dir, services[SERVICE_BACKUP].user, 0700);
-}
-
 static bool start(struct setup *s)
 {
     struct recovery *r = recovery_of(s);
-    bool has_backup_service = files_exist(s, services[SERVICE_BACKUP].file);
     return settings_replace(s, services[SERVICE_NODE].file, "cluster-id", r->record.cluster_id) &&
-           (!has_backup_service || prepare_backup_directory(s)) &&
-           recover_record_write(r, STAGE_STARTED) && (!s->uses_systemd || units_start(s));
+           prepare_backup_directory(s) && recover_record_write(r, STAGE_STARTED) &&
+           (!s->uses_systemd || units_start(s));
 }
 
 static void describe_settling(struct setup *s, struct text *t)

@@ -45,9 +45,12 @@ static void explain_checkout(const struct recovery *r)
         recover_checkout_describe_dump(r->record.checkout_ms, &dump);
         fprintf(stderr,
                 "The checkout service's database was restored from %s.\n"
-                "Start that service before you resume selling: see "
-                "docs/operations/backup-and-restore.md.\n",
+                "Orders that were shipped since then are on the warehouse list again.\n"
+                "Mark them as shipped, and repeat later address corrections and erasures.\n",
                 text_cstring(&dump));
+        if (r->ending != ENDING_ON_HOLD) {
+            fprintf(stderr, "Start that service: see docs/operations/backup-and-restore.md.\n");
+        }
         text_close(&dump);
     } else if (r->checkout.state == CHECKOUT_INTACT) {
         fprintf(stderr, "The checkout service's database has survived, and was not changed.\n");
@@ -112,6 +115,12 @@ static void explain_hold(const struct recovery *r, json_t *sums)
         fprintf(stderr, "  %u. For the other commands: export HOLDFAST_CONTEXT=%s\n", ++step,
                 shell_word(files_path(&r->setup, "ctl.ini").text));
     }
+    if (r->checkout.state == CHECKOUT_INTACT) {
+        fprintf(stderr,
+                "  %u. Set up and restart the checkout service: see "
+                "docs/operations/backup-and-restore.md.\n",
+                ++step);
+    }
     if (has_losses) {
         fprintf(stderr,
                 "  %u. Save and read the list: holdfastctl cluster resume --dry-run -o json > "
@@ -125,6 +134,12 @@ static void explain_hold(const struct recovery *r, json_t *sums)
             "     The order is unpaid: holdfastctl order pay ORDER --idempotency-key PAYMENT_ID\n"
             "     It is unknown%s: holdfastctl sku write-off SKU UNITS\n",
             ++step, has_losses ? ", and not in the list" : "");
+    if (r->checkout.state != CHECKOUT_NONE) {
+        fprintf(
+            stderr,
+            "     PAYMENT_ID must begin with pi_, or the checkout service refunds the payment.\n"
+            "     Give delivery, tax and discount as --extra.\n");
+    }
     fprintf(stderr, "  %u. Resume selling: holdfastctl cluster resume\n", ++step);
     fprintf(stderr, "  %u. Run holdfastctl check, and export each host's configuration again.\n",
             ++step);

@@ -273,7 +273,7 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     bool lost = json_is_true(json_object_get(event, "lost"));
     bool returned = losses_is_type(event, "payment.returned");
     bool in_part = losses_is_type(event, "payment.partially_returned");
-    const char *state = ": return it at the payment platform";
+    const char *state = ": return it at the payment platform, unless it has been refunded there";
     if (losses_text(event, "review_reason")[0] != '\0') {
         state = ", unless it paid one that is gone: check your own records before you return it";
     }
