@@ -24,6 +24,26 @@ def fill_in(secrets: pathlib.Path) -> None:
                                            encoding="utf-8")
 
 
+def check_restore(compose: Compose, reader: Reader) -> None:
+    """Only the configuration and the backup are left."""
+    def query(statement: str) -> str:
+        return reader.do(f"docker compose exec checkout-postgres psql -U holdfast-checkout -Atc '{statement}'", compose.folder)
+
+    installation = query("TABLE checkout.installation")
+    down, database, recover, up = reader.commands("Restore").replace("compose", "compose --profile checkout").splitlines()
+    reader.do(down, compose.folder)
+    for name in ("data", "postgres", "checkout-postgres"):
+        shutil.rmtree(compose.volume(name))
+    printed = reader.do(f"{database} checkout-postgres\n{recover}\n{up}", compose.folder)
+    assert "service's database was restored" in printed, printed
+    assert query("TABLE checkout.installation") == installation
+    # The webhook is newer than the last dump of holdfast's database.
+    reader.follow("Add the checkout service", compose.folder)
+    reader.do(f"docker compose restart checkout\n{up}", compose.folder)
+    reader.follow("Resume selling", compose.folder)
+    reader.do(f"docker compose exec holdfast holdfastctl webhook test checkout\n{down}", compose.folder)
+
+
 def test(machine: runtime.Machine) -> None:
     # A copy, because the page writes secrets beside the compose file.
     folder = machine.folder / "checkout/packaging/container"
@@ -39,6 +59,7 @@ def test(machine: runtime.Machine) -> None:
     fill_in(secrets)
     before = {file.name: file.read_bytes() for file in secrets.glob("*.*")}
     reader.follow("Add the checkout service", folder)
+    assert "is ignored" in reader.do("./checkout-setup https://localhost:9443", folder)
     assert {file.name: file.read_bytes() for file in secrets.glob("*.*")} == before
     assert secrets.parent.stat().st_mode & 0o077 == 0 and "tls.pem" not in before
 
@@ -56,7 +77,8 @@ def test(machine: runtime.Machine) -> None:
     assert compose.containers["checkout"].run("grep", "-rqsF", root_key, "/etc", "/var", "/run").returncode != 0
     runtime.wait_for("the backup has the service's database", lambda: any(
         b"buyers" in dump.read_bytes() for dump in compose.volume("backup").glob("checkout/*.dump")))
-    reader.do(f"docker compose restart checkout\n{up}\ndocker compose --profile checkout down", folder)
+    runtime.wait_for("the backup has holdfast's database", lambda: any(compose.volume("backup").glob("*/*-main.dump")))
+    check_restore(compose, reader)
 
 
 def main() -> None:

@@ -108,8 +108,10 @@ class Compose:
             del arguments[1:3]
         match arguments:
             case ["compose", "up", "--detach", "--wait", *names]:
-                last = [*(names or services)][-1]  # The last service depends on all others.
-                return 0 if self.up(last) and wait_for(f"{last} is healthy", lambda: self.is_healthy(last)) else 1
+                for name in names or services[-1:]:  # The last service depends on all others.
+                    if not self.up(name):
+                        return 1
+                    wait_for(f"{name} is healthy", lambda name=name: self.is_healthy(name))
             case ["compose", "down"]:
                 for name in reversed(services):
                     self.stop(name)
