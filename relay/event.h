@@ -1,4 +1,4 @@
-/* event: one row of holdfast.outbox on its way to a sink (docs/reference/sql-schema.md, "Outbox"). */
+/* event: one row of holdfast.outbox on its way to a sink (docs/reference/sql-columns.md#outbox). */
 #ifndef RELAY_EVENT_H
 #define RELAY_EVENT_H
 

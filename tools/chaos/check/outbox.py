@@ -32,7 +32,7 @@ UNSURE = {"place": {"order.placed"}, "pay": {"order.paid", "order.refund_due", "
 
 
 def event_id(cluster_id, sequence):
-    """docs/reference/sql-schema.md: a UUID of version 8 of 60 bits of the cluster id and the sequence."""
+    """docs/reference/sql-columns.md: a UUID of version 8 of 60 bits of the cluster id and the sequence."""
     h = cluster_id.replace("-", "")
     h = h[:12] + "8" + h[12:15] + f"{sequence & 0x3FFFFFFFFFFFFFFF | 1 << 63:016x}"
     return f"{h[:8]}-{h[8:12]}-{h[12:16]}-{h[16:20]}-{h[20:]}"
