@@ -1,6 +1,7 @@
 // Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
 import assert from "node:assert/strict"
 import { after, before, describe, test } from "node:test"
+import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import pg from "pg"
 import type Stripe from "stripe"
@@ -11,7 +12,11 @@ import {
 } from "./support/purchases.js"
 import { STAFF } from "./support/shop.js"
 
-const shop = await Shop.start({ format5: true, config: { stripe: { promotion_codes: true } } })
+/** holdfast keeps the refund totals of at most as many payments as it has room for orders. */
+const TOTALS_KEPT = 256
+
+const shop = await Shop.start(
+    { format5: true, nodeConfig: [`orders-max = ${TOTALS_KEPT}`], config: { stripe: { promotion_codes: true } } })
 after(() => shop.stop())
 shop.stripe.webhooks.disturb({ seed: 1, delayMs: 30 })
 const sale = await shop.createSale({ prices: { 42: 12_000, 43: 12_000, sandal: 9000 } })
@@ -64,6 +69,12 @@ async function storedHold({ checkout }: Purchase): Promise<unknown> {
 async function assertHold(purchase: Purchase, expected: string | null): Promise<void> {
     await shop.idle()
     assert.equal(await storedHold(purchase), expected)
+}
+
+/** The page behind the link in the receipt. */
+async function orderPage({ email }: Purchase): Promise<string> {
+    const { text } = await shop.mail.waitFor(email, "receipt")
+    return (await shop.fetch(/\S+\/order\?\S+/.exec(text)?.[0] ?? assert.fail(text))).text()
 }
 
 function release({ checkout }: Purchase, seen: string): Promise<boolean> {
@@ -300,8 +311,10 @@ describe("money that goes back", { concurrency: true }, () => {
             await refund(paid, 3000)
             await assertOutcome(shop, paid, { ...afterRefunds(), refunded: 3000, alerts: 1 })
             await assertHold(paid, "Stripe has not made a recorded refund")
+            assert.doesNotMatch(await orderPage(paid), /Refunded/)
             paid.payment.refund(3000) // as the mail advises
             await assertOutcome(shop, paid, { ...afterRefunds(3000), alerts: 1 })
+            assert.match(await orderPage(paid), /Refunded.*30\.00/)
         })
 
         test("puts a rejected payment back on the list", async () => {
@@ -402,6 +415,15 @@ describe("money that goes back", { concurrency: true }, () => {
             await assertOutcome(shop, paid, afterRefunds(2000))
         })
 
+        test("about all of a partly refunded payment is lost, and only that part is reinstated", async () => {
+            const paid = await buy(), outcome = { ...WITHDRAWN, refunds: [2000], mails: mails(1) }
+            await refund(paid, 2000)
+            const dispute = paid.payment.dispute(12_000)
+            await assertOutcome(shop, paid, { ...outcome, kept: -2000 })
+            paid.payment.closeDispute(dispute, "lost", 2000)
+            await assertOutcome(shop, paid, outcome)
+        })
+
         test("about a part holds the parcel until it is won", async () => {
             const paid = await buy(), dispute = paid.payment.dispute(5000)
             await shop.idle()
@@ -482,6 +504,32 @@ describe("from data format 6 on, a refund that states units and money", { concur
         }
         assert.deepEqual(await toShip(paid), [])
     })
+})
+
+test("money that comes back after holdfast has forgotten the payment's total is not paid out", async () => {
+    const [won, repeated, owing, cancelled] = await Promise.all([buy(), buy(), buy(), buy()])
+    won.payment.dispute()
+    repeated.payment.dispute()
+    owing.payment.dispute(5000)
+    await refund(cancelled, 4000)
+    await refund(owing, 2000)
+    const holdfast = new Holdfast({ url: shop.cluster.url })
+    for (let other = 0; other < TOTALS_KEPT; other++) {
+        await holdfast.reportPayment({
+            type: "payment.refunded", payment_id: `other-${other}`, refunded_amount: 0, currency: "EUR",
+            as_of: new Date().toISOString(),
+        }, shop.cluster.secret("payment-webhook"))
+    }
+    // holdfast takes the repeated report of a forgotten chargeback for a refund by the shop.
+    repeated.payment.advanceDispute(repeated.payment.disputes[0]!, "under_review")
+    await shop.idle()
+    for (const { payment } of [won, repeated, owing]) payment.closeDispute(payment.disputes[0]!, "won")
+    cancelled.payment.cancelRefund(lastRefund(cancelled))
+    for (const paid of [won, repeated]) await assertOutcome(shop, paid, { ...afterRefunds(), alerts: 1 })
+    await assertOutcome(shop, owing, { ...afterRefunds(2000), alerts: 2 })
+    await assertOutcome(shop, cancelled, { ...afterRefunds(), refunds: [4000], mails: mails(1), alerts: 2 })
+    await refund(won, 1000)
+    await assertOutcome(shop, won, { ...afterRefunds(1000), alerts: 1 })
 })
 
 test("if both sides refund while the service is down, staff are asked whether the buyer is to get both", async () => {

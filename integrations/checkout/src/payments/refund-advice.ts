@@ -25,6 +25,9 @@ export const ADVICE = {
         + `refund. ${NO_MORE} Refund it in Stripe's dashboard, or run \`holdfastctl payment returned\` if you keep the money.`,
     unfunded: "Your Stripe balance does not cover a refund, so the buyer does not have the money yet. Add funds at Stripe, "
         + "which then completes the refund. Do not refund it again.",
+    stale: "The amount below came back after a dispute or a cancelled refund, but holdfast still counted it as refunded. The "
+        + "service is correcting the order, and does not pay this amount. Check the order, and record a refund again if one "
+        + "that you owe the buyer is missing.",
     overlap: "Money went back at Stripe while a refund that is recorded in holdfast had not been made yet. The amount below "
         + "was counted towards that refund, so the buyer gets it only once. If the buyer is to get both, record another "
         + "refund of this amount. Otherwise do nothing.",

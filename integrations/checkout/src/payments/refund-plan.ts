@@ -68,18 +68,38 @@ const madeAtStripe = (money: Money) => effective(money).filter(refund => !refund
 const totalOf = (money: Money) => Math.min(sum(effective(money)) + sum(money.disputes) + money.manual, money.paid)
 const restOf = (money: Money) => money.paid - totalOf(money)
 
+function presentReport(money: Money): Report {
+    return { total: totalOf(money), reason: "refund", disputed: sum(money.disputes), refundIds: money.refunds.map(({ id }) => id) }
+}
+
 /** The totals to report, in this order. docs/guides/payments.md explains why their reasons matter. */
 export function planReports(money: Money, last: Report | null): Report[] {
-    const total = totalOf(money)
-    const disputed = sum(money.disputes)
+    const present = presentReport(money)
+    const { total, disputed } = present
     // holdfast takes a recorded refund back only if it has seen it executed. Otherwise the service would make it again.
     const unseen = sum(own(inState(money, "cancelled")).filter(refund => !last?.refundIds.includes(refund.id)))
     // An unchanged total has an effect only if holdfast has lost it in a restore, and then the dispute is new to holdfast.
     const byDispute = disputed !== (last?.disputed ?? 0) || disputed > 0 && total === last?.total
-    const report: Report =
-        { total, reason: byDispute ? "chargeback" : "refund", disputed, refundIds: money.refunds.map(refund => refund.id) }
+    const report: Report = { ...present, reason: byDispute ? "chargeback" : "refund" }
     if (unseen === 0) return [report]
-    return [{ ...report, total: Math.min(total + unseen, money.paid) }, { ...report, reason: "refund" }]
+    return [{ ...report, total: Math.min(total + unseen, money.paid) }, present]
+}
+
+/**
+ * Money that has come back to the shop, but that holdfast still counts as refunded, because it had forgotten the payment's
+ * previous total. It would otherwise look like a recorded refund. `entries` are all refunds of the order in holdfast.
+ */
+export function staleAmount(money: Money, entries: { amount: number }[], recorded: number): number {
+    const cameBack = sum(inState(money, "cancelled")) + money.disputes.reduce((total, dispute) => total + dispute.reinstated, 0)
+    const takenBack = -sum(entries.filter(entry => entry.amount < 0))
+    const notMade = Math.max(recorded - sum(own([...effective(money), ...inState(money, "cancelled")])), 0)
+    const unexplained = sum(entries) - totalOf(money) - notMade
+    return Math.max(Math.min(cameBack - takenBack, unexplained), 0)
+}
+
+/** holdfast lowers its amount only from a total that it knows. The reason "chargeback" would make it keep the amount. */
+export function planStaleReport(money: Money, stale: number): Report {
+    return { ...presentReport(money), total: totalOf(money) + stale }
 }
 
 /** The holds that follow from Stripe's state alone. */

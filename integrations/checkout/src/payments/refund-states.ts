@@ -18,6 +18,8 @@ export interface Dispute {
     id: string
     /** What it has taken from the shop so far, without fees. */
     amount: number
+    /** What it has taken and given back. */
+    reinstated: number
     blocksRefunds: boolean
     hold: string | undefined
 }
@@ -88,9 +90,11 @@ function amountTaken(dispute: Stripe.Dispute, rule: DisputeRule): number {
 export function parseDispute(dispute: Stripe.Dispute): Dispute {
     const rule = DISPUTE_RULES[dispute.status] ?? CHARGEBACK
     const amount = fromStripe(amountTaken(dispute, rule), dispute.currency)
+    const hasCredit = dispute.balance_transactions.some(transaction => transaction.amount > 0)
     return {
         id: dispute.id,
         amount,
+        reinstated: hasCredit || dispute.status === "won" ? fromStripe(dispute.amount, dispute.currency) - amount : 0,
         blocksRefunds: rule.blocksRefunds ?? (amount > 0 && !dispute.is_charge_refundable),
         hold: rule.hold ?? (amount > 0 ? "a dispute has returned money to the buyer" : undefined),
     }

@@ -12,7 +12,9 @@ import type { Service } from "../service.js"
 import { toStripe } from "./currency.js"
 import { setHolds, type Hold } from "./holds.js"
 import { ADVICE, NO_PERMISSION } from "./refund-advice.js"
-import { holdsAtStripe, planRefund, planReports, type Alert, type Money, type Report, type Standing } from "./refund-plan.js"
+import {
+    holdsAtStripe, planRefund, planReports, planStaleReport, staleAmount, type Alert, type Money, type Report, type Standing,
+} from "./refund-plan.js"
 import { OWN_REFUND, parseDispute, parseRefund, sum } from "./refund-states.js"
 import { nextReportTime, updateSession, type SessionRow } from "./sessions.js"
 
@@ -45,6 +47,14 @@ async function all<T>(pages: AsyncIterable<T>): Promise<T[]> {
 
 function isRefusal(error: unknown): error is Error {
     return error instanceof Stripe.errors.StripeInvalidRequestError || error instanceof Stripe.errors.StripeCardError
+}
+
+/** The order's refunds without those that Stripe has not made. Earlier releases did not store their reports. */
+export async function refundedSoFar(db: Queryable, order: Schemas["Order"]): Promise<number> {
+    const { rows: [row] } = await db.query<Pick<Stored, "reported">>(`
+        SELECT reported FROM checkout.sessions
+        WHERE order_id = $1 AND state = 'paid' AND (reported IS NOT NULL OR as_of IS NULL)`, [order.order_id])
+    return row ? Math.min(row.reported?.total ?? 0, order.refunded_amount) : order.refunded_amount
 }
 
 export class Refunds {
@@ -80,18 +90,22 @@ export class Refunds {
     async report(): Promise<void> {
         for (const report of planReports(this.money, this.stored.reported)) {
             if (report.total === 0 && report.refundIds.length === 0 && !this.row.as_of) return
-            const outcome = await this.service.holdfast.reportPayment({
-                type: "payment.refunded", payment_id: this.payment.id, order_id: this.row.order_id,
-                refunded_amount: report.total, currency: this.payment.currency, reason: report.reason,
-                as_of: await nextReportTime(this.db, this.row),
-            }, this.service.config.holdfast.payment_secret_file.newest)
-            if (outcome.outcome === "ignored" && outcome.reason !== "NOT_FOUND") {
-                throw new Error(`holdfast ignores the refunds of ${this.payment.id}: ${outcome.detail ?? outcome.reason}`)
-            }
-            this.listed = outcome.state === "to_return"
-            this.stored.reported = report
-            await this.db.query("UPDATE checkout.sessions SET reported = $2 WHERE id = $1", [this.row.id, report])
+            await this.send(report)
         }
+    }
+
+    private async send(report: Report): Promise<void> {
+        const outcome = await this.service.holdfast.reportPayment({
+            type: "payment.refunded", payment_id: this.payment.id, order_id: this.row.order_id,
+            refunded_amount: report.total, currency: this.payment.currency, reason: report.reason,
+            as_of: await nextReportTime(this.db, this.row),
+        }, this.service.config.holdfast.payment_secret_file.newest)
+        if (outcome.outcome === "ignored" && outcome.reason !== "NOT_FOUND") {
+            throw new Error(`holdfast ignores the refunds of ${this.payment.id}: ${outcome.detail ?? outcome.reason}`)
+        }
+        this.listed = outcome.state === "to_return"
+        this.stored.reported = report
+        await this.db.query("UPDATE checkout.sessions SET reported = $2 WHERE id = $1", [this.row.id, report])
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
@@ -126,9 +140,17 @@ export class Refunds {
             await this.report()
             return this.executeRecorded(await this.service.order(order.order_id))
         }
+        const recorded = sum(byShop) - this.money.manual
+        const stale = staleAmount(this.money, refunds, recorded)
+        if (stale > 0) {
+            await this.alert({ problem: "stale", amount: stale, occasion: String(refunds.length) })
+            await this.send(planStaleReport(this.money, stale))
+            await this.report()
+            throw new NotYet("holdfast counted money as refunded that has come back.")
+        }
         const exchanged = order.replaced_by ? await this.service.order(order.replaced_by) : undefined
         const { lines } = exchanged ?? order
-        await this.execute({ is: "accepted", order, lines, recorded: sum(byShop) - this.money.manual })
+        await this.execute({ is: "accepted", order, lines, recorded })
     }
 
     private async execute(standing: Standing): Promise<void> {

@@ -3,6 +3,7 @@ import type { Schemas } from "@holdfast/client"
 import type { Request, Response } from "express"
 import { billOf, describeParcel } from "../bill.js"
 import { findBuyer, unseal } from "../buyers.js"
+import { refundedSoFar } from "../payments/refunds.js"
 import type { Service } from "../service.js"
 import type { Parcel } from "../staff/parcels.js"
 import { formatMoney, WORDS, type Language } from "../words/index.js"
@@ -37,9 +38,8 @@ export async function showOrder(service: Service, request: Request, response: Re
     const { language } = buyer
     const words = WORDS[language]
     const { heading, rows } = billOf(order, sale, language)
-    if (order.refunded_amount > 0) {
-        rows.push({ label: words.order.refunded, value: formatMoney(language, order.refunded_amount, sale) })
-    }
+    const refunded = await refundedSoFar(service.db, order)
+    if (refunded > 0) rows.push({ label: words.order.refunded, value: formatMoney(language, refunded, sale) })
     sendPage(response, 200, {
         language, sale, heading, body: html`${await describeState(service, order, language)}
 <table>${rows.map(row => html`<tr class="${row.strong && "strong"}"><td>${row.label}</td><td>${row.value}</td></tr>`)}</table>
