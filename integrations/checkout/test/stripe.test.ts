@@ -159,6 +159,38 @@ describe("Stripe", { concurrency: true }, () => {
         assert.deepEqual(gained, [true, true, true, false])
     })
 
+    test("a buyer who has used up the extensions gains no time with a debit that fails", async () => {
+        // The order's deadline is near from the start. If the machine is too slow for it, the buyer orders again.
+        const buyer = await shop.signIn(await shop.createSale({ payment_timeout_ms: 30_000, pending_payment_timeout_ms: 3600_000 }))
+        await shop.query("INSERT INTO checkout.waits VALUES ('earlier', $1, $2, 'ended', 3, now(), now(), true)",
+            buyer.sale, buyer.userId)
+        const { order, first, checkout, resume } = await until("a debit in time", async () => {
+            const order = await shop.order(buyer), first = await deadlineOf(order)
+            const checkout = await shop.startPayment(buyer).catch(() => undefined)
+            if (checkout?.session.status !== "open") return
+            checkout.pay({ method: "sepa_debit" })
+            return { order, first, checkout, resume: limit("sessions.retrieve", buyer) }
+        })
+        await until("the deadline job", async () => (await shop.query(`
+            SELECT FROM checkout.jobs
+            WHERE queue = 'deadline' AND key = $1 AND requests > 0 AND (due_at IS NULL OR due_at > now())`, order))[0])
+        checkout.fail()
+        resume()
+        assert.equal(await deadlineOf(order) || first, first)
+        await cancel(shop, order).catch(() => undefined)
+    })
+
+    test("a buyer who keeps reloading Pay or the return address causes few requests to Stripe", async () => {
+        const start = performance.now(), { buyer, email, checkout } = await shop.reachCheckout(sale)
+        const link = await shop.payLink(buyer)
+        for (let round = 0; round < 20; round++) {
+            assert.equal(await locationOf(await afterWaiting(shop, link)), checkout.session.url)
+            await locationOf(await shop.fetch(checkout.successUrl))
+        }
+        const reads = shop.stripe.requests.filter(request => request.email === email && request.operation === "sessions.retrieve")
+        assert.ok(reads.length <= 5 * Math.ceil((performance.now() - start) / 60_000), `${reads.length} reads`)
+    })
+
     test("a payment in time keeps the unit beyond the deadline while Stripe refuses to be read", async () => {
         // If the machine is too slow to react before the deadline, another buyer gets twice the time.
         for (let payment_timeout_ms = 3000; ; payment_timeout_ms *= 2) {

@@ -69,10 +69,12 @@ export async function guardDeadline(service: Service, { key, db }: Job): Promise
     const wait = await findWait(db, key)
     const isWaiting = wait?.state === "waiting" && wait.credited && Date.now() - wait.since.getTime() < WAIT_MAX_MS
     const unread = (await findSessions(db, "order_id", key)).filter(row => isUnread(row) && !isLeftFromTestMode(service, row.id))
-    if (!isWaiting && unread.length === 0) return
+    const isPaid = unread.some(row => row.announced === "paid")
+    // Without the limit on credited waits, one failing debit after another would hold the units forever.
+    const isSubmitted = unread.length > 0 && wait?.credited !== false
+    if (!isWaiting && !isPaid && !isSubmitted) return
     const order = await service.order(key)
     if (order?.status !== "pending_payment") return
-    const isPaid = unread.some(row => row.announced === "paid")
     const reserveMs = isPaid ? PAID_RESERVE_MS : reserveOf(await service.sales.get(order.sale_id))
     let deadline = deadlineOf(order)
     if (deadline - Date.now() <= reserveMs) {

@@ -14,6 +14,9 @@ const RECOVERY_PER_REQUEST = 0.002
 const RETRY_DELAYS_MS = [500, 1000, 2000]
 /** Timers fire late. This much of the lost time is made up. */
 const CATCH_UP_MS = 20
+/** Reloading a page must not use up the rate limit that all buyers share. */
+const READS_PER_BUYER = 5
+const READS_WINDOW_MS = 60_000
 
 /** One creates the session, one reads the payment, and one looks for a refund that came before the payment was known. */
 export const REQUESTS_PER_PURCHASE = 3
@@ -22,6 +25,7 @@ export const REQUESTS_PER_PURCHASE = 3
 export class StripeQueue {
     private readonly urgent: (() => void)[] = []
     private readonly normal: (() => void)[] = []
+    private readonly readsByBuyer = new Map<string, number>()
     private share = USED_SHARE
     private slowedAt = -Infinity
     private nextAt = 0
@@ -36,6 +40,14 @@ export class StripeQueue {
     /** Whether a new request would wait for more than half a second. */
     get isBusy(): boolean {
         return this.urgent.length + this.normal.length > this.perSecond / 2
+    }
+
+    /** Counts a read that only anticipates one of Stripe's events. Returns false if the buyer has caused too many. */
+    admitRead(user: string): boolean {
+        const reads = this.readsByBuyer.get(user) ?? 0
+        if (reads === 0) setTimeout(() => this.readsByBuyer.delete(user), READS_WINDOW_MS).unref()
+        this.readsByBuyer.set(user, reads + 1)
+        return reads < READS_PER_BUYER
     }
 
     /** Stripe has not executed a request that gets 429, so any such request can be sent again. */

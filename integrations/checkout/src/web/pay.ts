@@ -58,12 +58,12 @@ async function existingTarget(service: Service, order: Order, confirm: boolean):
     // The order of a paid session is payable again only if holdfast has lost the payment in a restore.
     const completed = rows.find(row => row.state === "pending" || row.state === "paid" || isUnread(row))
     if (completed) {
-        await requestPaymentJob(service, completed)
+        if (service.stripeQueue.admitRead(order.user_id)) await requestPaymentJob(service, completed)
         return paying
     }
     const row = rows.at(-1)
     if (row?.state !== "open" || !row.url || !hasTermsOf(row, order)) return undefined
-    if (!confirm) return row.url
+    if (!confirm || !service.stripeQueue.admitRead(order.user_id)) return row.url
     const reading = service.stripe.checkout.sessions.retrieve(row.id).catch(() => undefined)
     const session = await Promise.race([reading, sleep(CONFIRM_TIMEOUT_MS, undefined)])
     if (!session || session.status === "open") return row.url
@@ -125,7 +125,7 @@ async function paid(service: Service, request: Request, response: Response): Pro
     const [row] = /^\w+$/.test(id) ? await findSessions(service.db, "id", id) : []
     if (!row) return sendNotFound(request, response)
     // The buyer is often back before Stripe's event arrives.
-    if (row.state === "open") await requestPaymentJob(service, row)
+    if (row.state === "open" && service.stripeQueue.admitRead(row.user_id)) await requestPaymentJob(service, row)
     response.redirect(303, `${service.salePage(row.sale_id)}?paying=${row.order_id}`)
 }
 
