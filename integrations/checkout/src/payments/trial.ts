@@ -11,7 +11,8 @@ const NO_PAYMENT = "pi_holdfastcheck"
 
 /** Returns the names, as in Stripe's dashboard, of the permissions that the key lacks. */
 async function missingPermissions({ stripe, config }: Service): Promise<string[]> {
-    // The writes name objects that do not exist, so a key with the permission gets "No such ...".
+    // The writes name objects that do not exist, so a key with the permission gets "No such ...". Stripe does not document
+    // that it checks the permission first, and users' reports differ for refunds. A pass is therefore no proof.
     const probes: Record<string, () => Promise<unknown>> = {
         "Checkout Sessions (write)": () => stripe.checkout.sessions.expire("cs_holdfastcheck"),
         "Payment Intents (write)": () => stripe.paymentIntents.update(NO_PAYMENT, { metadata: { holdfast_check: "true" } }),

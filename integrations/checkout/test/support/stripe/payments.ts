@@ -4,6 +4,8 @@
 //   [cancel]     https://docs.stripe.com/api/refunds/cancel
 //   [disputes]   https://docs.stripe.com/disputes/how-disputes-work
 //   [prevented]  https://docs.stripe.com/changelog/basil/2025-08-27/add-preventions-to-dispute
+//   [partial]    https://docs.stripe.com/disputes/best-practices#partial-refund-bp
+//   [rules]      https://docs.stripe.com/radar/rules/disputes
 //   [assumed]    The types allow it, but no source says when it happens.
 import type Stripe from "stripe"
 import { format, step } from "./currencies.js"
@@ -16,7 +18,10 @@ export type Emit = (event: Stripe.Event, email: string | null) => void
 
 const DISPUTE_FEE = 2000
 
-/** Every status of a dispute [types], with those that can follow it [assumed]. */
+/**
+ * Every status of a dispute [types], with those that can follow it. A lost dispute can still be won [disputes]. The steps of
+ * appeals and preventions are [assumed].
+ */
 const DISPUTE_STEPS: Record<string, Stripe.Dispute.Status[]> = {
     warning_needs_response: ["warning_under_review", "warning_closed", "needs_response", "prevented"],
     warning_under_review: ["warning_closed", "needs_response"],
@@ -169,7 +174,7 @@ export class Payment {
         this.emit({ ...envelope(), type: "charge.dispute.updated", data: { object: dispute } })
     }
 
-    /** Money is `reinstated` by another balance transaction [types]. It can be a part, whether won or lost [assumed]. */
+    /** Money is `reinstated` by another balance transaction [types]. It can be a part, if lost [partial] or won [assumed]. */
     closeDispute(
         dispute: Stripe.Dispute, status: "won" | "lost" | "warning_closed", reinstated = status === "won" ? dispute.amount : 0,
     ): void {
@@ -181,7 +186,10 @@ export class Payment {
         if (reinstated > 0) this.emit({ ...envelope(), type: "charge.dispute.funds_reinstated", data: { object: dispute } })
     }
 
-    /** A dispute is blocked or resolved before it becomes a chargeback [prevented]. A resolution pays the buyer [assumed]. */
+    /**
+     * A dispute is blocked or resolved before it becomes a chargeback [prevented]. A resolution pays the buyer [rules], by a
+     * balance transaction of the dispute [assumed].
+     */
     prevent(case_type: "block" | "resolution"): void {
         const dispute = this.openDispute()
         this.setStatus(dispute, "prevented")
@@ -211,7 +219,7 @@ export class Payment {
         const charge = this.chargeThatIs("succeeded")
         const refunded = this.refunds.reduce((sum, refund) => sum + (refund.status === "succeeded" ? refund.amount : 0), 0)
         const dispute = newDispute(charge, amount ?? charge.amount - refunded)
-        charge.disputed = true
+        charge.disputed = true // for an inquiry and a prevention too [assumed]
         this.disputes.push(dispute)
         return dispute
     }
