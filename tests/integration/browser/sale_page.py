@@ -592,9 +592,9 @@ def test_line(cluster, driver, shop):
 
 def test_proof(cluster, driver, shop):
     """The sale asks for a captcha just when somebody orders: the order goes on by itself after it. The shop's part is the
-    example of docs/guides/sale-page.md."""
+    example of docs/guides/token-claims.md."""
     stage, buyer = cluster.stage, Buyer(driver, cluster.stage)
-    text = (harness.ROOT / "docs/guides/sale-page.md").read_text()
+    text = (harness.ROOT / "docs/guides/token-claims.md").read_text()
     example = re.search(r"```js\n(sale.addEventListener\(\"holdfast-token-needed.*?)```", text, re.DOTALL)[1]
     put_sale(cluster, "people")
     buyer.open("people", "eva")

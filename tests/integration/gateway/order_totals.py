@@ -46,7 +46,10 @@ def post(user, **fields):
 
 def test_guides(stage):
     assert stage.shop.follow_guide("totals.md", {}) == 5
-    assert stage.shop.follow_guide("payments.md", {"00000G0008041": stage.shop.place("debit", "alice", "sofa")["order_id"]}) == 2
+    orders = {"00000F0008040": stage.shop.place("debit", "amelie", "sofa")["order_id"],
+              "00000G0008041": stage.shop.place("debit", "alice", "sofa")["order_id"]}
+    assert stage.shop.follow_guide("payments.md", orders) == 3
+    assert stage.shop.follow_guide("refunds.md", orders) == 2
 
 
 def test_a_payment_with_delivery_or_a_voucher(stage):

@@ -48,7 +48,7 @@ test('rush', find_program('python3'), args: [files('rush.py'), meson.project_bui
 test('bench-https', find_program('python3'), args: [files('bench_https.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl, holdfast_bench], suite: 'cluster', timeout: 300)
 
-# The commands of README.md and docs/start.md, as they are written.
+# The commands of README.md and docs/start.md, and the first examples of guides, as they are written.
 test('tutorial', find_program('python3'), args: [files('tutorial.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', timeout: 180)
 

@@ -5,6 +5,7 @@
 
 A code block marked `sh` holds commands, and a `text` or `json` block directly after it holds their output. Each page runs
 in one shell on a terminal. Both use the same cluster, as they do for a reader who follows the README and then the tutorial.
+The first examples of the guides that no other test reads then run on that cluster too.
 
 Only the commands in INSTALLATION are left out. The cluster that ./tools/demo would leave running is started from BUILD,
 without the simulated sales; sale_kill.py covers the one in which the leader is killed.
@@ -13,16 +14,18 @@ import contextlib
 import dataclasses
 import json
 import os
+import pathlib
 import re
 import subprocess
 
 import harness
-from demo_cluster import ENVIRONMENT, demo
+from demo_cluster import DEMO, ENVIRONMENT, ctl, demo
 
 BUILD = harness.build()
 README, TUTORIAL = harness.ROOT / "README.md", harness.ROOT / "docs/start.md"
 INSTALLATION = {"./tools/demo", "./tools/test", "./tools/package", "sudo apt install ./holdfast_*.deb",
                 "sudo holdfastctl setup"}
+ENTER_DEMO = ". .demo/env; PATH=$PWD/build-demo/tools/ctl:$PATH\n"
 WORDS_MAX = 2000
 OMITTED = "…"
 END_OF_STEP = "@end-of-step@"
@@ -39,13 +42,13 @@ class Step:
     output_is_json: bool = False
 
 
-def read_steps(page):
+def read_steps(markdown):
     steps = []
-    for language, text in re.findall(r"^```(\w*)\n(.*?)^```$", page.read_text(), re.MULTILINE | re.DOTALL):
+    for language, text in re.findall(r"^```(\w*)\n(.*?)^```$", markdown, re.MULTILINE | re.DOTALL):
         if language == "sh":
             steps.append(Step(text))
         else:
-            assert language in ("text", "json") and steps[-1].output is None, f"{page}: neither commands nor output:\n{text}"
+            assert language in ("text", "json") and steps[-1].output is None, f"neither commands nor output:\n{text}"
             steps[-1].output, steps[-1].output_is_json = text, language == "json"
     return steps
 
@@ -84,10 +87,13 @@ def matches(shown, printed):
     return re.fullmatch(pattern, "".join(line + "\n" for line in printed)) is not None
 
 
-def follow(page, folder):
-    steps = [step for step in read_steps(page) if without_installation(step.commands)]
+def follow(page, steps, folder):
+    steps = [step for step in steps if without_installation(step.commands)]
     assert any(step.output for step in steps), f"{page} shows no output"
-    script = ""
+    run_steps(page, steps, folder)
+
+
+def run_steps(page, steps, folder, script=""):
     for step in steps:
         # The status is tested because `set -e` ignores a failure on the left of &&.
         script += without_installation(step.commands) + f"[ $? = 0 ]\nprintf {END_OF_STEP}\n"
@@ -101,18 +107,59 @@ def follow(page, folder):
                 f"{page}:\n{step.commands}\nshows:\n{step.output}\nbut printed:\n{printed}"
 
 
+def first_section(guide):
+    return (harness.ROOT / "docs/guides" / guide).read_text().split("\n## ")[1]
+
+
+def follow_guide(guide, folder, order=None):
+    """Runs the guide's first section in the shell of a reader of the tutorial. `order` replaces the order id of the page."""
+    section = first_section(guide)
+    steps = read_steps(ORDER_ID.sub(order, section) if order else section)
+    assert steps, f"{guide} does not begin with an example"
+    run_steps(guide, steps, folder, ENTER_DEMO)
+
+
+def follow_guides(folder):
+    follow_guide("warehouse.md", folder)
+    follow_guide("sale-page.md", folder)
+    assert len(ctl("sale", "get", "pulli")["offers"]) == 3
+
+    paid, = ctl("order", "list", "--sale", "mug-sale")
+    follow_guide("support.md", folder, paid["id"])
+    assert ctl("sku", "get", "mug")["available"] == 100
+
+    for guide in ("ordering.md", "token-claims.md", "waiting-line.md"):
+        follow_guide(guide, folder)
+    sale = DEMO.expect(200, "GET", "/v1/sales/launch?consistency=strong", who="admin", listener="admin").json
+    assert sale["token_claims"] == [{"name": "captcha_at", "max_age_ms": 600000}], sale
+    assert (sale["allocation"], sale["line_payment_timeout_ms"]) == ("line", 4 * 3600000), sale
+
+
+def check_checkout_settings(folder):
+    """The gateway accepts the secret and the settings of the guide. Only the secret's folder and owner differ here."""
+    section = first_section("checkout.md").replace("/etc/holdfast", folder).replace(" -o holdfast-gateway", "")
+    blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```$", section, re.MULTILINE | re.DOTALL))
+    pathlib.Path(folder, "checkout.ini").write_text(blocks["ini"])
+    check = "build-demo/gateway/holdfast-gateway --config checkout.ini --check-config"
+    run_on_terminal(ENTER_DEMO + blocks["sh"] + check, folder)
+
+
 def test_commands():
     with demo("--shop", harness.ROOT / "examples/shop/shop.py") as folder:
         for name, target in {".demo": "demo", "build-demo": BUILD, "examples": harness.ROOT / "examples"}.items():
             os.symlink(target, os.path.join(folder, name))
-        follow(README, folder)
-        follow(TUTORIAL, folder)
+        follow(README, read_steps(README.read_text()), folder)
+        *steps, stop = read_steps(TUTORIAL.read_text())
+        follow(TUTORIAL, steps, folder)
+        follow_guides(folder)
+        check_checkout_settings(folder)
+        run_steps(TUTORIAL, [stop], folder, ENTER_DEMO)
 
 
 def test_output_of_the_demo():
     """The script is not run here, so the lines that the tutorial quotes from it are looked up in its source."""
     source = (harness.ROOT / "tools/demo").read_text()
-    step, = (step for step in read_steps(TUTORIAL) if step.commands == "./tools/demo\n")
+    step, = (step for step in read_steps(TUTORIAL.read_text()) if step.commands == "./tools/demo\n")
     for line in step.output.splitlines():
         assert line == OMITTED or re.sub(r"\(\d+ s\)|http://\S+", "", line) in source, line
 

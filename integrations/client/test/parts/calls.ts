@@ -1,10 +1,27 @@
 import assert from "node:assert/strict"
+import { execFile } from "node:child_process"
+import { readFileSync } from "node:fs"
 import { test } from "node:test"
+import { promisify } from "node:util"
 import { Holdfast, HoldfastError } from "../../src/index.js"
 import { PRICE, type Cluster } from "../support/cluster.js"
 import { proxy } from "../support/http.js"
 
+const PACKAGE = new URL("../../../", import.meta.url)
+
 export function calls(cluster: Cluster): void {
+    test("the first example of the guide places an order", async () => {
+        await cluster.sale("launch", 1)
+        const guide = readFileSync(new URL("../../docs/guides/client-library.md", PACKAGE), "utf8")
+        const example = /```ts\n(.*?)```/s.exec(guide)?.[1] ?? ""
+        assert.ok(example.includes("https://shop.example"))
+        const program = example.replace("https://shop.example", cluster.url).replace("phone-x", "launch")
+        const options = { cwd: PACKAGE, env: { ...process.env, HOLDFAST_API_KEY: cluster.secret("backend.key"), FORCE_COLOR: "0" } }
+        const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program], options)
+        const [order] = await cluster.ordersOf("launch")
+        assert.equal(stdout, `${order?.order_id} pending_payment ${PRICE}\n`)
+    })
+
     test("any ID reaches holdfast unchanged, in paths and queries", async () => {
         const [id, user] = ["GTIN 400/blue+red?#%41", "o'neil+a&b=c,d@müller.example"]
         const wish = await cluster.sale(id, 5)
