@@ -23,7 +23,7 @@ pages_c = custom_target('pages', output: 'page_files.c',
     'pages/problem.css', 'pages/problems.py', 'pages/sale/view.js', 'pages/sale/choice.js', 'pages/sale/face.js', 'pages/sale/node.js',
     'pages/sale/exchange.js', 'pages/sale/writes.js',
     'pages/sale/words/de.json', 'pages/sale/words/en.json', 'pages/sale/words/es.json', 'pages/sale/words/fr.json', 'pages/sale/words/zh.json',
-    '../docs/reference/problems.md'),
+    '../proto/problem/refusals.py'),
   command: [import('python').find_installation('python3'), files('pages/pack.py'),
     find_program('esbuild'), find_program('zopfli'), meson.current_source_dir() / 'pages', '@OUTPUT@'])
 

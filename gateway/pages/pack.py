@@ -127,7 +127,7 @@ def main() -> None:
     pack.add("dashboard.html", sources.html("dashboard/dashboard.html"), lasting=False)
     pack.add("sale.html", sources.html("sale/sale.html"), lasting=False)
     pack.add("problem.css", sources.small("problem.css"))
-    for name, page in problems.pages(sources.folder / "../../docs/reference/problems.md").items():
+    for name, page in problems.pages(sources.folder / "../../proto/problem/refusals.py").items():
         pack.add(f"problem.{name}.html", page, lasting=False)
     pack.write(zopfli, target)
 

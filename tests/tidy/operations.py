@@ -5,8 +5,6 @@ Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if
 
 - docs/reference/failure-matrix.md: each row has a test in tests/failure_matrix.toml, and each `FILE:CASE` is defined in that
   file (a function, `Class.method`, or a name that the file quotes); problem codes are those of proto/problem/refusals.py.
-- docs/reference/problems.md: each of those problems has a section with its status, its code and its fields, and no other
-  section has a heading in lower case.
 - docs/operations/*.md and the matrix: every metric `holdfast_...` is written somewhere; every `holdfastctl A B` stands
   in docs/reference/cli.md.
 - the matrix: each sentence in code style (with a space) is one that a program prints; … and numbers stand for what it
@@ -14,8 +12,8 @@ Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if
 - the same pages: every alert `Holdfast...` is one of the rules for Prometheus; the table in monitoring.md has all of
   them, and every number in a row (a limit, a time) stands in the rules of that row.
 - an operations page with the URL of a PostgreSQL or a NATS elsewhere says, or links to, how to have it encrypted.
-- docs/reference/http-api.md and docs/reference/cli.md: the roles of API keys are those of proto/json/api_keys.c, in the list of roles, in the
-  column `who` of each route, and in `holdfastctl key add`.
+- docs/reference/http-api.md and docs/reference/cli.md: the roles of API keys are those of proto/json/api_keys.c, in the list of roles
+  and in `holdfastctl key add`.
 """
 import pathlib
 import re
@@ -23,7 +21,7 @@ import runpy
 import sys
 import tomllib
 
-MATRIX, PROBLEMS = pathlib.Path("docs/reference/failure-matrix.md"), pathlib.Path("docs/reference/problems.md")
+MATRIX = pathlib.Path("docs/reference/failure-matrix.md")
 MATRIX_TESTS = pathlib.Path("tests/failure_matrix.toml")
 LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 METRIC = re.compile(r"\bholdfast_[a-z0-9_]+\b")
@@ -52,18 +50,6 @@ def rows(lines):
 
 def problems(root):
     return runpy.run_path(str(root / "proto/problem/refusals.py"))["PROBLEMS"]
-
-
-def problem_types(root):
-    if not (root / PROBLEMS).exists():
-        return
-    sections = dict(s.split("\n", 1) for s in (root / PROBLEMS).read_text().split("\n## ")[1:])
-    for p in problems(root):
-        section = sections.pop(p.slug, "")
-        if not section.startswith(f"\n{p.status} `{p.code}`."):
-            yield f"{PROBLEMS}: no section {p.slug} that begins with {p.status} `{p.code}`"
-        yield from (f"{PROBLEMS}: {p.slug} lacks `{f.name}`" for f in p.fields if f"`{f.name}`" not in section)
-    yield from (f"{PROBLEMS}: there is no problem {slug}" for slug in sections if slug.islower())
 
 
 def matrix_tests(root, lines):
@@ -178,21 +164,8 @@ def roles(root):
         return
     real = set(re.findall(r'\{"([a-z]+)", +ROLE_', source.read_text()))
     api, cli = pathlib.Path("docs/reference/http-api.md"), pathlib.Path("docs/reference/cli.md")
-    listed, who = set(), None
-    for number, line in enumerate((root / api).read_text().splitlines(), 1):
-        cells = [cell.strip() for cell in line.split("|")]
-        if not line.startswith("|"):
-            who = None
-        elif cells[1] == "role of an API key":
-            who = 1
-        elif "who" in cells:
-            who = cells.index("who")
-        elif who == 1:
-            listed.update(re.findall(r"`([a-z]+)`", cells[1]))
-        elif who is not None and not cells[who].startswith("-"):
-            callers = re.sub(r" \([^)]*\)", "", cells[who]).split(", ")  # "user (own)"
-            for name in {c for c in callers if c.isalpha()} - real - {"anyone", "user"}:
-                yield f"{api}:{number}: no API key has the role {name}"
+    table = (root / api).read_text().partition("| role of an API key |")[2].partition("\n\n")[0]
+    listed = {name for row in table.splitlines()[1:] for name in re.findall(r"`([a-z]+)`", row.split("|")[1])}
     if listed != real:
         yield f"{api}: the roles of API keys are {sorted(real)}, not {sorted(listed)}"
     choices = re.search(r"the caller's role: ([a-z\\|]+)", (root / cli).read_text())
@@ -202,7 +175,7 @@ def roles(root):
 
 def main():
     root = pathlib.Path(sys.argv[1]).resolve()
-    findings = [*matrix(root), *problem_types(root), *sentences(root), *names(root), *alerts(root),
+    findings = [*matrix(root), *sentences(root), *names(root), *alerts(root),
                 *plain_urls(root), *roles(root)]
     print("\n".join(findings) or "no finding")
     return 1 if findings else 0

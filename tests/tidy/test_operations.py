@@ -10,11 +10,9 @@ GOOD = "| fault | clients |\n|---|---|\n| [killed](a.md) | 503 `NO_LEADER` |\n"
 TESTS = 'killed = ["tests/a.py:test_kill", "tests/a.py:Nodes.test_x", "tests/a.c:test_c", "tests/a.scenario"]\n'
 FILES = {"tests/failure_matrix.toml": TESTS, "tests/a.scenario": "",
          "docs/reference/cli.md": "    holdfastctl member list\n    holdfastctl status\n",
-         "proto/problem/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER', status=503, "
-                              "slug='no-leader', fields=[P(name='retry_after_ms')])]\n",
+         "proto/problem/refusals.py": "from types import SimpleNamespace as P\nPROBLEMS = [P(code='NO_LEADER')]\n",
          "server/health/status.c": '"holdfast_has_leader"\n',
          "tests/a.py": "def test_kill():\nclass Nodes:\n    def test_x(self):\n", "tests/a.c": "static void test_c(void **s)\n"}
-PROBLEM = "# Types\n\n## no-leader\n\n503 `NO_LEADER`. Members: `retry_after_ms`.\n"
 RULE = """groups:
   - rules:
       - alert: HoldfastSlow
@@ -33,10 +31,9 @@ def alert(table, rule=RULE):
     return {"docs/operations/monitoring.md": table, "packaging/examples/prometheus/holdfast.rules.yml": rule}
 
 
-def roles(who="user (own), viewer", listed="`admin` `viewer`", key="admin\\|viewer"):
+def roles(listed="`admin` `viewer`", key="admin\\|viewer"):
     return {"proto/json/api_keys.c": 'roles[] = {{"admin", ROLE_ADMIN}, {"viewer",  ROLE_VIEWER}};\n',
-            "docs/reference/http-api.md": f"| role of an API key | for |\n|---|---|\n| {listed} | all |\n\n"
-                                f"| route | who |\n|---|---|\n| `GET /` | {who} |\n| `POST /` | the bank, by hand |\n",
+            "docs/reference/http-api.md": f"| role of an API key | for |\n|---|---|\n| {listed} | all |\n",
             "docs/reference/cli.md": FILES["docs/reference/cli.md"] + f"| `ROLE` | the caller's role: {key} |\n"}
 
 
@@ -51,11 +48,6 @@ CASES = [
     ("case", matrix('killed = ["tests/a.py:test_lost"]'), "has no case test_lost"),
     ("called, not defined", {**matrix('killed = ["tests/a.py:test_y"]'), "tests/a.py": "test_y()\n"}, "has no case test_y"),
     ("code", {"docs/reference/failure-matrix.md": GOOD.replace("NO_LEADER", "NO_IDEA")}, "no problem has the code NO_IDEA"),
-    ("problem", {"docs/reference/problems.md": PROBLEM}, None),
-    ("problem of another status", {"docs/reference/problems.md": PROBLEM.replace("503", "409")}, "no section no-leader that begins with 503"),
-    ("problem without a field", {"docs/reference/problems.md": PROBLEM.replace("retry", "try")}, "no-leader lacks `retry_after_ms`"),
-    ("section that is no problem", {"docs/reference/problems.md": PROBLEM + "\n## Order of checks\n\nText."}, None),
-    ("problem that is none", {"docs/reference/problems.md": PROBLEM + "\n## sad\n\n400 `SAD`."}, "there is no problem sad"),
     ("sentence", {"docs/reference/failure-matrix.md": GOOD.replace("503", "`raft: node 3 sings` 503"),
                   "server/health/status.c": 'log("raft: "\n    "node %llu is lost");\n"holdfast_has_leader"\n'}, "nothing says 'sings'"),
     ("metric", {"docs/operations/a.md": "`holdfast_mood`\n"}, "no metric holdfast_mood"),
@@ -70,7 +62,6 @@ CASES = [
     ("another time", alert(TABLE.replace("5 min", "7 min")), "420 is not in the rules of HoldfastSlow"),
     ("a scrape that fails", alert(TABLE.replace("5 min", "5 s"), RULE.replace("5m\n", "5s\n")), "fires when one scrape fails"),
     ("roles", roles(), None),
-    ("role of a route", roles(who="anyone, reader"), "no API key has the role reader"),
     ("role that is not listed", roles(listed="`admin`"), "are ['admin', 'viewer'], not ['admin']"),
     ("role that cannot be given", roles(key="admin"), "key add does not take the roles"),
 ]

@@ -13,6 +13,8 @@ reference_pages = {
   'metrics': [files('metrics_page.py'), meson.project_source_root()],
   'events': [files('events_page.py'), api_files[2], files('../../engine/state/event_kind.c')],
   'sql-columns': [files('sql_columns_page.py', '../../storage/postgres/schema/schema.sql')],
+  'routes': [files('routes_page.py'), sale_option_rows],
+  'problems': [files('problems_page.py', '../../proto/problem/refusals.py', '../../proto/problem/problems.md.in')],
   'cli': [write_pages],
 }
 

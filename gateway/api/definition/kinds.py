@@ -11,6 +11,20 @@ INT: Schema = {"type": "integer", "format": "int64"}
 FLAG: Schema = {"type": "boolean"}
 TIME: Schema = {"type": "string", "format": "date-time"}
 
+# The descriptions of fields that mean the same in every object. A field's own description takes precedence.
+COMMON_DESCRIPTIONS = {
+    "created_at": "when the order was placed",
+    "currency": "the currency of the amounts",
+    "order_id": "the order",
+    "pay_by": "the payment deadline",
+    "payment_id": "the payment's ID at the payment platform",
+    "problem": "the error, if the request was refused",
+    "quantity": "the number of units",
+    "sale_id": "the sale",
+    "sku": "the SKU",
+    "user_id": "the user",
+}
+
 
 def schema_of(kind: Kind) -> Schema:
     return {"$ref": f"#/components/schemas/{kind}"} if isinstance(kind, str) else kind
@@ -24,14 +38,22 @@ def one_of(*words: str) -> Schema:
     return {"type": "string", "enum": list(words)}
 
 
+def choice(about: str, meanings: dict[str, str]) -> Schema:
+    """One of several words. The description lists them with their meanings."""
+    return field(one_of(*meanings), about + "\n\n" + "\n".join(f"- `{word}`: {meaning}" for word, meaning in meanings.items()))
+
+
 def list_of(kind: Kind) -> Schema:
     return {"type": "array", "items": schema_of(kind)}
 
 
 def record(fields: Fields, about: str = "", **keywords: Any) -> Schema:
     required = [name[:-1] for name in fields if name.endswith("!")]
-    return field({"type": "object", "properties": {name.rstrip("!"): schema_of(kind) for name, kind in fields.items()}},
-                 about, **({"required": required} if required else {}), **keywords)
+    properties = {name.rstrip("!"): schema_of(kind) for name, kind in fields.items()}
+    for name, schema in properties.items():
+        if name in COMMON_DESCRIPTIONS and "description" not in schema:
+            properties[name] = field(schema, COMMON_DESCRIPTIONS[name])
+    return field({"type": "object", "properties": properties}, about, **({"required": required} if required else {}), **keywords)
 
 
 def default_in_words(kind: Kind) -> Schema:
@@ -63,8 +85,8 @@ def patch(fields: Fields, answer: Fields, about: str = "") -> Schema:
         if not name.endswith("!") and "enum" in value:
             value["enum"] = [*value["enum"], None]
         changed[name.rstrip("!")] = value
-    return body(changed, "a JSON merge patch (RFC 7396): what is not named stays as it is, null resets to the default" + about,
-                answer)
+    return body(changed, "a JSON merge patch (RFC 7396): omitted fields are unchanged, and `null` resets an optional field to "
+                "its default" + about, answer)
 
 
 def shown(settings: Fields, but: tuple[str, ...] = ()) -> Fields:

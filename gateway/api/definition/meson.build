@@ -4,7 +4,7 @@ sale_option_rows = custom_target('sale_options', output: 'sale_options.jsonl', c
 
 api_files = custom_target('api', output: ['route_handlers.h', 'routes.c', 'openapi.json', 'openapi.c'],
   depends: sale_option_rows,
-  depend_files: files('events.py', 'kinds.py', 'parameters.py', 'routes.py', 'sale_options.py', 'schemas.py',
+  depend_files: files('events.py', 'kinds.py', 'parameters.py', 'route_docs.py', 'routes.py', 'sale_options.py', 'schemas.py', 'states.py',
                       '../../../proto/problem/refusals.py'),
   command: [import('python').find_installation('python3'), files('write_api.py'), meson.project_version(), '@OUTDIR@'],
   env: {'PYTHONPATH': meson.project_source_root() / 'proto/problem', 'PYTHONDONTWRITEBYTECODE': '1',

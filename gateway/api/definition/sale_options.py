@@ -10,17 +10,34 @@ from typing import Any
 from kinds import FLAG, INT, TIME, Fields, Schema, field, one_of
 
 ROWS = [json.loads(line) for line in pathlib.Path(os.environ["SALE_OPTIONS"]).read_text().splitlines()]
+# For the early options whose row has no description.
+DESCRIPTIONS = {
+    "eligibility_opens_at": "the start of the window in which eligibility is granted; set both ends or neither",
+    "eligibility_closes_at": "the end of that window",
+    "opens_at": "the time from which buyers can order",
+    "closes_at": "the time at which the sale ends",
+    "payment_timeout_ms": "the time to pay, in milliseconds",
+    "late_payment": "with `accept_if_available`, a [late payment](problems.md#deadlines-and-late-payments) can still pay the "
+                    "order; with `refund`, you must refund it",
+    "orders_per_user_max": "the maximum number of unpaid and paid orders per user",
+    "units_per_user_max": "the maximum number of units per user; 0 means no limit",
+    "eligibility_limit": "the maximum number of eligibilities; 0 means no limit",
+    "eligibility_ratio_permille": "the maximum number of eligibilities per 1000 units on offer; 0 means no limit",
+    "strikes_max": "the number of unpaid orders (strikes) after which a user is put on the denylist; 0 means never",
+    "denial_ms": "how long that denial lasts; 0 means permanently. It never shortens an existing denial",
+}
 
 
 def option_schema(row: dict[str, Any]) -> Schema:
+    about = row["about"] or DESCRIPTIONS[row["name"]]
     if row["type"] == "number":
-        return field(INT, row["about"], minimum=row["min"], maximum=row["max"], default=row["initial"])
+        return field(INT, about, minimum=row["min"], maximum=row["max"], default=row["initial"])
     if row["type"] == "flag":
-        return field(FLAG, row["about"], default=bool(row["initial"]))
+        return field(FLAG, about, default=bool(row["initial"]))
     if row["type"] == "word":
         default = {"default": row["words"][row["initial"] - row["min"]]} if row["initial"] >= row["min"] else {}
-        return field(one_of(*row["words"]), row["about"], **default)
-    return field(TIME, row["about"])
+        return field(one_of(*row["words"]), about, **default)
+    return field(TIME, about)
 
 
 def options(later: bool) -> Fields:

@@ -2,8 +2,10 @@
 
     write_api.py VERSION FOLDER        writes route_handlers.h, routes.c, openapi.json and openapi.c there
 """
+import inspect
 import json
 import pathlib
+import posixpath
 import re
 import sys
 
@@ -11,11 +13,12 @@ from events import EVENT_SCHEMAS
 from kinds import INT, TEXT, TIME, Kind, Schema, field, list_of, record, schema_of
 from parameters import HEADER_PARAMETERS, HEADERS, PARAMETERS
 from refusals import PROBLEMS, Problem
+from route_docs import DOCS
 from routes import MONITORING, ON_BOTH, ROUTES, Route
 from schemas import SCHEMAS
 
 ROLES = ["user", "viewer", "payments", "backend", "shop", "support", "finance", "manager", "warehouse", "operator", "admin"]
-STATUS = {200: "done", 201: "created", 202: "accepted", 204: "done", 304: "not modified"}
+STATUS = {200: "success", 201: "created", 202: "accepted", 204: "success, without a body", 304: "not modified"}
 OF_PROBLEMS = ["Retry-After", "RateLimit", "RateLimit-Policy", "WWW-Authenticate", "Allow"]
 SIGNATURE = ["WebhookId", "WebhookTimestamp", "WebhookSignature"]
 SERVERS = [{"url": "http://127.0.0.1:8080", "description": "public"},
@@ -124,7 +127,7 @@ def operation(route: Route) -> Schema:
     found: Schema = {
         "operationId": route.name,
         "summary": route.summary,
-        **({"description": route.about} if route.about else {}),
+        **({"description": inspect.cleandoc(DOCS[route.name].about)} if DOCS[route.name].about else {}),
         "x-roles": roles_of(route),
         "x-listeners": ["public", "admin"] if route in ON_BOTH else ["admin", "public"] if route.public_for else ["admin"],
         **({"x-public-roles": route.public_for.split()} if route.public_for else {}),
@@ -191,7 +194,7 @@ def openapi(version: str) -> Schema:
     return {
         "openapi": "3.1.0",
         "info": {"title": "holdfast", "version": version, "summary": "Inventory engine for flash sales",
-                 "description": "Reference: docs/reference/http-api.md and docs/reference/problems.md.",
+                 "description": "Reference: docs/reference/http-api.md, docs/reference/routes.md and docs/reference/problems.md.",
                  "license": {"name": "Apache-2.0", "identifier": "Apache-2.0"}},
         "servers": SERVERS,
         "security": [{"bearer": []}],
@@ -208,6 +211,12 @@ def openapi(version: str) -> Schema:
             "schemas": all_schemas(),
         },
     }
+
+
+def links_as_paths(text: str) -> str:
+    """Descriptions link to the manual, which the gateway does not serve. In openapi.json they name the page instead."""
+    return re.sub(r"\[([^][\n]+)\]\(([\w./-]+\.md)(?:#[\w-]+)?\)",
+                  lambda link: f"{link[1]} ({posixpath.normpath('docs/reference/' + link[2])})", text)
 
 
 # ---- C ----
@@ -260,7 +269,7 @@ def c_bytes(text: str) -> str:
 
 def main() -> None:
     version, folder = sys.argv[1], pathlib.Path(sys.argv[2])
-    description = json.dumps(openapi(version), indent=1, ensure_ascii=False) + "\n"
+    description = links_as_paths(json.dumps(openapi(version), indent=1, ensure_ascii=False)) + "\n"
     files = {
         "route_handlers.h": HEAD + "struct exchange;\n" +
         "".join(f"void {name}(struct exchange *x);\n" for name in sorted(set(map(function_of, ROUTES)))),

@@ -299,7 +299,7 @@ def test_commands_of_the_page(stage):
     """They run as they stand: the gateway takes the key at the listener that they name."""
     stage.put_sku("phone-x", 1)
     stage.put_sale("launch", ["phone-x"])
-    results = run_commands_of(stage, "reference/http-api.md")
+    results = run_commands_of(stage, "reference/routes.md")
     assert len(results) >= 8, results
     for command, answer in results:
         assert answer.get("status") in (None, 404), (command, answer)  # 204, or there is no such order

@@ -27,8 +27,7 @@ test('gateway-early_refusal', executable('test_gateway_early_refusal', 'test_ear
 
 # What is served, and what the documents say, are the same.
 test('gateway-route', executable('test_gateway_route', 'test_route.c', dependencies: [gateway_dep, cmocka],
-  link_args: ['-Wl,--wrap=auth_identify'],
-  c_args: ['-DDOCS="' + meson.project_source_root() / 'docs"']), suite: 'unit', timeout: 120)
+  link_args: ['-Wl,--wrap=auth_identify']), suite: 'unit', timeout: 120)
 
 # The real state machine behind the real node protocol, to try the gateway without a cluster.
 fake_node = executable('fake_node', 'fake_node.c',

@@ -1,4 +1,4 @@
-/* The routes and their description are sound, and the documents tell the same. */
+/* The routes and their description are sound. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -235,37 +235,6 @@ static void test_sale_options(void **state)
     json_decref(root);
 }
 
-static char *read_doc(const char *name)
-{
-    char path[512];
-    snprintf(path, sizeof path, "%s/%s", DOCS, name);
-    FILE *f = fopen(path, "r");
-    if (f == NULL) {
-        fail_msg("cannot open %s", path);
-    }
-    char *text = calloc(1, 1 << 20);
-    assert_non_null(text);
-    size_t n = fread(text, 1, (1 << 20) - 1, f);
-    assert_true(n > 0);
-    fclose(f);
-    return text;
-}
-
-static void test_routes_are_documented(void **state)
-{
-    char *text = read_doc("reference/http-api.md");
-    (void)state;
-    for (size_t i = 0; i < routes_count; i++) {
-        char line[128];
-        snprintf(line, sizeof line, "| `%s %s` |",
-                 llhttp_method_name((llhttp_method_t)routes[i].method), routes[i].pattern);
-        if (strstr(text, line) == NULL) {
-            fail_msg("docs/reference/http-api.md has no table row %s", line);
-        }
-    }
-    free(text);
-}
-
 static unsigned identifications;
 
 __typeof__(auth_identify) __real_auth_identify, __wrap_auth_identify;
@@ -313,7 +282,6 @@ int main(void)
         cmocka_unit_test(test_warehouse_reads_no_price),
         cmocka_unit_test(test_statuses),
         cmocka_unit_test(test_sale_options),
-        cmocka_unit_test(test_routes_are_documented),
         cmocka_unit_test(test_caller_is_identified_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

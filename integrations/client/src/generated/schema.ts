@@ -7,10 +7,53 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List orders, newest first (users see only their own) */
+        /**
+         * List orders
+         * @description Lists all orders, newest first. A cluster without PostgreSQL (docs/operations/postgresql.md)
+         *     lists only the orders that it still has in memory.
+         *
+         *     A cursor stays valid while orders are placed and changed. With `status`, `from` or `to`, each page examines a limited
+         *     number of orders, so some pages are empty if matches are rare.
+         *
+         *     The time filters apply to the creation time. To find orders that were paid or refunded in a period, query `changed_at`
+         *     in the `orders` table (docs/reference/sql-columns.md) or consume the events (docs/guides/events.md).
+         *
+         *     While PostgreSQL or one of several PostgreSQL servers (docs/operations/shards.md) is unavailable, two kinds of list
+         *     remain complete:
+         *
+         *     - a list with the `sale_id` of a current sale
+         *     - any list in a cluster that has not yet removed an order from memory, which happens a day after the first sale at the
+         *       earliest
+         *
+         *     Other lists return the orders in memory first and then 503 `ARCHIVE_AWAY`. Continue with the same cursor when PostgreSQL
+         *     is back. A page without `next_cursor` is always the end of a complete list.
+         */
         get: operations["listOrders"];
         put?: never;
-        /** Place an order */
+        /**
+         * Place an order
+         * @description Reserves units for a buyer until the payment deadline. The ordering guide (docs/guides/ordering.md) has an example.
+         *
+         *     An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait`. It can still be
+         *     cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
+         *
+         *     The response header `Holdfast-Stock` has `available/reserved/sold` of the first order line's SKU right after the
+         *     request, for independent checks. With `SOLD_OUT` it describes the SKU that has too few units, and on a retry the current
+         *     stock. Payments and stock adjustments have this header too.
+         *
+         *     #### Price protection
+         *
+         *     A new order uses the sale's current prices, which can be higher than those the buyer saw. To prevent this, send the
+         *     highest acceptable total in minor units, for example `"amount_max": 79900`. If the order would cost more, the response
+         *     is 409 `PRICE_CHANGED` with the new `amount`, and nothing is reserved. If it costs less, the buyer pays less.
+         *
+         *     The sale page (docs/guides/sale-page.md) sends the price shown on its button. `holdfastctl order place` has no such
+         *     option and prints the cost instead.
+         *
+         *     **An entry in a waiting line or draw does not lock in a price.** `amount_max` is checked only when the request is sent,
+         *     even with `"if_sold_out": "line"`. When the entry becomes an order, it gets the prices of that moment. The buyer sees
+         *     them before paying and can cancel.
+         */
         post: operations["placeOrder"];
         delete?: never;
         options?: never;
@@ -25,15 +68,76 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a sale and its offers */
+        /**
+         * Get a sale
+         * @description Before `opens_at`, `phase` is `scheduled`. In a sale with an eligibility window, it changes to `eligibility` during the
+         *     window and to `waiting` after it. From `opens_at` it is `open`, and at the end `closed`. A sale can be `paused` at any
+         *     time before it closes.
+         *
+         *     The `orders_…` counters start when the sale is created or its rehearsal is cleared. One order can be in several of them.
+         *     `orders_replaced` and `orders_exchanged` count from data format 6 on, and are omitted while they are 0. Subtract them to
+         *     count each purchase once, as the dashboard, `holdfastctl top` and the tables of `holdfastctl sale` do.
+         *
+         *     #### Caching
+         *
+         *     The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). With
+         *     `?consistency=strong` it cannot be cached. Before you put a cache in front of the gateway, read the
+         *     rules for a CDN (docs/guides/sale-page.md): the paths below a sale are private. The header
+         *     `Holdfast-Time` is the cluster time at which the response was created.
+         *
+         *     When a sale is requested 20 times in half a second, the gateway starts to serve it from its own cache. It refreshes this
+         *     copy ten times per second and compresses it for clients that accept gzip. No client gets a copy older than what it has
+         *     already seen. Requests with an API key or a query always go to a node.
+         *
+         *     Callers without an API key also get this copy in the `sale` of `/me`. It can be about 100 ms older than what another
+         *     caller has seen, or up to a second if the nodes are slow. The stock figures that two users get one after the other can
+         *     therefore go back by that much. A user's own reads and orders are always included.
+         */
         get: operations["getSale"];
-        /** Create or replace a sale */
+        /**
+         * Create or replace a sale
+         * @description This request requires a precondition header (docs/reference/http-api.md).
+         *
+         *     `pending_payment_timeout_ms`, `line_hold_ms` and `buyer_exchange_until` need data format 5, and `free_orders_wait` needs
+         *     format 6. Responses omit them while they are not set.
+         *
+         *     With `eligibility_required`, only eligible users (docs/reference/routes.md) can order. `draws_at` is
+         *     required for a draw, is not allowed otherwise, and must be before `closes_at`.
+         *
+         *     Check the unit of `payment_timeout_ms`, because very short values are accepted. With 900 instead of 900000 nobody can
+         *     pay in time, and `strikes_max` then puts your buyers on the denylist.
+         *
+         *     Stock belongs to the SKU, so all sales that offer a SKU share its units. To set units aside for one sale, give them
+         *     their own SKU.
+         *
+         *     #### Drafts and hidden figures
+         *
+         *     A sale with `"draft": true` is visible only to callers with an API key. Other callers get 404 and cannot obtain
+         *     eligibility, and nobody can order. To publish the sale, `PATCH` it with `{"draft": false}`. It then opens at `opens_at`.
+         *
+         *     By default, the public sees the title of each offered SKU and the numbers of units and orders. With
+         *     `"figures_hidden": true`, callers without an API key still see `phase`, the prices and the `sold_out` flags of the sale
+         *     and its offers. They do not see:
+         *
+         *     - `available`, `reserved`, `sold`, the `orders_…` counters and `eligibilities_granted`
+         *     - the `Holdfast-Stock` header and the `available` field of `SOLD_OUT` in responses to their orders
+         */
         put: operations["putSale"];
         post?: never;
         delete?: never;
         options?: never;
         head?: never;
-        /** Change fields of a sale */
+        /**
+         * Change fields of a sale
+         * @description The media type is `application/merge-patch+json` or `application/json`.
+         *
+         *     The gateway applies the patch to the latest version, so concurrent changes to different fields are all kept. With
+         *     `If-Match`, it changes only that version and otherwise returns 412. A patch is safe to retry without an idempotency key.
+         *     If it changes nothing, the response is 200 with the unchanged version.
+         *
+         *     You can change prices and remove offers while a sale has orders. Existing orders keep their units, prices, currency and
+         *     deadline. A late payment for a SKU that is no longer offered gets no oversell allowance.
+         */
         patch: operations["patchSale"];
         trace?: never;
     };
@@ -44,7 +148,33 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get a buyer's status in a sale */
+        /**
+         * Get a buyer's status
+         * @description Returns everything that a buyer's page needs in one response. Send the user's token, or an API key and `?user_id=`.
+         *
+         *     If the buyer has several orders, `order` is the most relevant one. The precedence is an unpaid order, a paid order, an
+         *     order that is due a refund, and then the newest order. It is returned even long after the sale.
+         *
+         *     After an exchange, `order` is the new order: its `amount` is 0, and `paid_with` names the order that has the payment. If
+         *     `order` has `replaced_by` and is not due a refund, it was handed over to another user. Its `status` may still be `paid`,
+         *     but `state` is that of a buyer without an order. The response does not name the other user.
+         *
+         *     While `order.payment_pending` is true, `state` stays `pending` or `turn`, and `until` is the extended deadline. Do not
+         *     offer to pay or cancel.
+         *
+         *     After a missed deadline, the state is `expired` for five minutes, or for the rest of the sale if the order came from the
+         *     waiting line. This does not apply while the buyer is in the waiting line.
+         *
+         *     The gateway chooses `next_ms` so that pages stay current without all polling at the same moment. It is minutes when the
+         *     sale is far off and seconds while the sale runs, and it grows with the number of polling pages.
+         *
+         *     A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
+         *     `?min_index=` (docs/reference/http-api.md). The figures in `sale` include the `order` in the same response and
+         *     everything up to the response's `Holdfast-Log-Index`.
+         *
+         *     `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The replaced order that
+         *     it refers to may have belonged to another user, such as a guest who has since signed in.
+         */
         get: operations["getBuyer"];
         put?: never;
         post?: never;
@@ -61,14 +191,21 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the page content of a sale */
+        /**
+         * Get the page content of a sale
+         * @description Returns the sale's page content merged with the defaults. Without an API key, a draft returns 404, and the response can
+         *     be cached for one minute.
+         */
         get: operations["getSalePage"];
         put?: never;
         post?: never;
         delete?: never;
         options?: never;
         head?: never;
-        /** Change the page content of one sale */
+        /**
+         * Change the page content of one sale
+         * @description Overrides the default page content for one sale, and does not change the sale's version. `null` or `""` removes a field.
+         */
         patch: operations["patchSalePage"];
         trace?: never;
     };
@@ -79,10 +216,16 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List waiting users by rank, or those whom a draw gave no order */
+        /**
+         * List entries
+         * @description Lists the waiting users by rank or, with `outcome`, those whom a draw gave no order.
+         */
         get: operations["listEntries"];
         put?: never;
-        /** Enter the waiting line or draw */
+        /**
+         * Enter the waiting line or draw
+         * @description The guide (docs/guides/waiting-line.md) explains how entries become orders.
+         */
         post: operations["enterLine"];
         delete?: never;
         options?: never;
@@ -115,10 +258,13 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the state of a draw and its published data */
+        /** Get a draw */
         get: operations["getDraw"];
         put?: never;
-        /** Rank the entries by the public value */
+        /**
+         * Make the draw
+         * @description Ranks the sealed entries by the public value. A draw is made only once.
+         */
         post: operations["makeDraw"];
         delete?: never;
         options?: never;
@@ -150,7 +296,24 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Stream the changes of a sale (server-sent events) */
+        /**
+         * Stream the changes of a sale
+         * @description Streams the public view of a sale as
+         *     [server-sent events](https://html.spec.whatwg.org/multipage/server-sent-events.html). It sends a `sale` event when you
+         *     connect and after each change. Changes to the phase, the definition and `sold_out` arrive within half a second. Changes
+         *     to the figures arrive at most once per second.
+         *
+         *     The stream is intended for programs. The buyers' pages of a large sale should poll instead, because browsers allow only
+         *     a few connections to one host.
+         *
+         *     - A client that reads too slowly skips to the newest event.
+         *     - When you reconnect, send the last `id` as `Last-Event-ID`, as browsers do. The sale is then sent only if it has
+         *       changed.
+         *     - When a gateway stops, its streams end, and clients reconnect to another gateway.
+         *     - If the gateway has no room for another stream (docs/reference/limits.md), it returns 200 with the
+         *       reason in a comment and a delay in `retry`, and ends the stream. It uses 200 because an `EventSource` does not
+         *       reconnect after any other status.
+         */
         get: operations["listenToSale"];
         put?: never;
         post?: never;
@@ -167,7 +330,23 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the outcome of an order request */
+        /**
+         * Get the outcome of an order request
+         * @description Returns the outcome of an asynchronous order (docs/reference/http-api.md) to the caller that sent it.
+         *
+         *     `status` is the order's current status, while the other fields show the order as it was placed. `status`, `user_id` and
+         *     `goods_amount` are omitted if no node supplies them promptly.
+         *
+         *     - A 404 response means that no order has been placed with this key yet. Your order may still be in transit, so resend it
+         *       with the same key and never with a new one.
+         *     - After `not_placed`, or a refusal that is not stored (docs/reference/http-api.md), you can resend the same
+         *       request to any gateway. If it succeeds, `state` becomes `placed`.
+         *     - If the key was already used for a different request, `state` is `refused` with `IDEMPOTENCY_KEY_REUSED`, or the order
+         *       returns that 422 immediately instead of 202. To learn the outcome of the earlier request, send that request again.
+         *
+         *     You can query any gateway, but only the one that accepted the order knows that it is pending. The others return 404 for
+         *     a pending order, unless you pass the `until` value of the 202 response as `?until=`.
+         */
         get: operations["getOrderRequest"];
         put?: never;
         post?: never;
@@ -184,14 +363,55 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get an order */
+        /**
+         * Get an order
+         * @description Returns an order of any age. Some time after a sale ends, the nodes remove its orders from memory and read them from
+         *     PostgreSQL instead. The response body is the same.
+         *
+         *     While PostgreSQL is unavailable, reading or changing such an order returns 503
+         *     `ARCHIVE_AWAY` (docs/reference/problems.md), and so does an unknown order ID that could belong to one. Orders of current
+         *     sales are not affected.
+         */
         get: operations["getOrder"];
         put?: never;
         post?: never;
         delete?: never;
         options?: never;
         head?: never;
-        /** Change the reference, note or extras of an order, or close it to exchanges */
+        /**
+         * Change fields of an order
+         * @description Changes the reference, note or extras of an order, or closes it to exchanges. Send at least one field.
+         *
+         *     #### Order references
+         *
+         *     Users cannot set `reference`. A back end can send it with an order or a replacement, or set it later in any order
+         *     status. The reference appears in responses, events and PostgreSQL. It need not be unique. A replacement order inherits
+         *     the reference unless the request sets a new one.
+         *
+         *     #### Order notes
+         *
+         *     Buyers and back ends can send `note` with the order, and a back end can change it later.
+         *
+         *     - The buyer can read the note through the API, but the sale page does not show it. It also appears in events and
+         *       PostgreSQL.
+         *     - Leading and trailing spaces, line breaks and invisible characters are removed. Line breaks and invisible characters
+         *       inside the note are refused.
+         *     - A replacement order inherits the note unless the request sets a new one. To remove it, `PATCH` the new order.
+         *     - An order that goes through the waiting line has no note.
+         *
+         *     #### Extras
+         *
+         *     Extras need data format 5, and their guide (docs/guides/totals.md) has examples. A back end sends `extras` with the
+         *     order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
+         *     Users and `manager` keys cannot set extras. A payment event (docs/guides/payments.md) can also carry
+         *     them. From data format 6 on, `extras_version` is the version in which a `PATCH` last changed their amounts, and a
+         *     payment with an older `order_version` (docs/guides/totals.md) does not replace them.
+         *
+         *     The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
+         *     checkout (docs/guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. Unlike
+         *     the other fields, it is made anew for a retry with the same key, and it is omitted if no node supplies the order
+         *     promptly.
+         */
         patch: operations["patchOrder"];
         trace?: never;
     };
@@ -219,10 +439,44 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List eligibilities */
+        /**
+         * List eligibilities
+         * @description For an unknown sale, the list is empty.
+         */
         get: operations["listEligibilities"];
         put?: never;
-        /** Grant eligibility to a user */
+        /**
+         * Grant eligibility to a user
+         * @description In a sale with `eligibility_required`, only users with eligibility can order. A back end sends `user_id`, and a user
+         *     sends no body. The sale's `eligibility_granted_by` controls who can make this request. A sale omits that field while it
+         *     is `"users"` by default.
+         *
+         *     A sale without an eligibility window grants eligibility at any time before it closes. The shop can also grant it while
+         *     the sale is a draft and before `eligibility_opens_at`. A revoked eligibility no longer counts against the limit and can
+         *     be granted to another user.
+         *
+         *     #### Early access for members
+         *
+         *     A sale with `open_to_all_at` first sells only to the users whom the shop has invited. From that time on, it sells the
+         *     remaining units to everyone. Limits and the denylist apply to all users. Users who request eligibility themselves get
+         *     403 `NOT_ELIGIBLE`, and the sale page tells them when they can buy.
+         *
+         *     - To sell first to users who registered themselves, add `"eligibility_granted_by": "users"`.
+         *     - To sell to invited users only, set `"eligibility_required": true`, `"eligibility_granted_by": "shop"`, and no
+         *       `open_to_all_at` (or one after `closes_at`).
+         *
+         *     Removing `open_to_all_at` from a sale leaves it open to invited users only. To open it to everyone immediately, also
+         *     send `"eligibility_required": false`.
+         *
+         *     #### Eligibility that expires
+         *
+         *     To pass unused eligibility on to another user, grant it with a deadline: `{"user_id": "ann", "use_by": "…"}`. After
+         *     `use_by`, the user cannot order. Granting it again with another `use_by` moves the deadline.
+         *
+         *     If the user has no paid or payable order at the deadline, holdfast revokes the eligibility and emits
+         *     `eligibility.revoked` with `"lapsed": true`. It then no longer counts against `eligibility_limit`. When thousands expire
+         *     at the same time, they are revoked as fast as PostgreSQL accepts the events, and nobody can use them in the meantime.
+         */
         post: operations["grantEligibility"];
         delete?: never;
         options?: never;
@@ -239,7 +493,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Grant eligibility to many users */
+        /**
+         * Grant eligibility to many users
+         * @description Each user gets the outcome of a single grant (docs/reference/routes.md).
+         */
         post: operations["grantEligibilities"];
         delete?: never;
         options?: never;
@@ -256,7 +513,28 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Report a payment event, signed per Standard Webhooks */
+        /**
+         * Report a payment event
+         * @description The payment platform signs this request according to [Standard Webhooks](https://www.standardwebhooks.com), and sends no
+         *     token. The payments guide (docs/guides/payments.md) explains the outcomes. The function `report` in
+         *     `examples/payments/payment_adapter.py` signs and sends an event.
+         *
+         *     The file `--payment-secret-file` holds one secret per line, and the gateway accepts a signature made with any of them. A
+         *     secret has the form `whsec_…`. Decode the base64 text after the prefix to get the HMAC key.
+         *
+         *     To rotate a secret, add the new line and reload all gateways. Then make the sender sign with the new secret, remove the
+         *     old line and reload again.
+         *
+         *     The cluster checks an event in the following order. A check with the status 503 fails the request. The others give a 200
+         *     response with an `outcome`.
+         *
+         *     - `payment.succeeded`: `ARCHIVE_AWAY`, `BACKLOG_FULL` (only late or rejected payments), `CAPACITY`
+         *       (`payments_to_return`), `NOT_FOUND` (order), `ORDER_NOT_PAYABLE`, `AMOUNT_MISMATCH`.
+         *     - `payment.pending` and `payment.failed`: ignored as `NO_PAYMENT` (no such order, or no `pending_payment_timeout_ms`),
+         *       `ORDER_NOT_PAYABLE`, `BACKLOG_FULL`.
+         *     - `payment.refunded`: `ARCHIVE_AWAY` (the paid order), `NOT_FOUND` (payment), `AMOUNT_MISMATCH` (other currency),
+         *       `BACKLOG_FULL`.
+         */
         post: operations["applyPayment"];
         delete?: never;
         options?: never;
@@ -273,7 +551,8 @@ export interface paths {
         };
         /**
          * List payments to refund
-         * @description Without consistency or min_index, the leader responds, so that a stale list causes no double refund.
+         * @description Lists the payments that you must refund (docs/guides/payments.md). Without `consistency` or
+         *     `min_index`, the leader responds, because a stale list could make you refund a payment twice.
          */
         get: operations["listPayments"];
         put?: never;
@@ -293,7 +572,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Mark a payment as refunded */
+        /**
+         * Mark a payment as refunded
+         * @description Records that you have refunded one of the payments to refund.
+         */
         post: operations["paymentReturned"];
         delete?: never;
         options?: never;
@@ -310,7 +592,14 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Place many orders, each under its own key */
+        /**
+         * Place many orders
+         * @description If your shop queues orders itself, a batch is much cheaper than one request per order.
+         *
+         *     A refused order does not affect the others. If the body itself is invalid, the response is 400 and no order is placed.
+         *     If no response arrives, or some items have the status 503 or 504, resend the whole batch. A batch counts as one request
+         *     for rate limits (docs/reference/limits.md).
+         */
         post: operations["placeOrders"];
         delete?: never;
         options?: never;
@@ -327,7 +616,12 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Cancel an unpaid order, or a part of it */
+        /**
+         * Cancel an unpaid order
+         * @description To cancel only some units, send them as `lines`. The remaining units become a new order, as in a
+         *     replacement (docs/reference/routes.md). They keep their prices and `pay_by`, even if the sale has changed or
+         *     ended. If you omit `lines`, or no units remain, the whole order is cancelled.
+         */
         post: operations["cancelOrder"];
         delete?: never;
         options?: never;
@@ -344,7 +638,24 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Replace an unpaid order with a new one */
+        /**
+         * Replace an unpaid order
+         * @description You can change an unpaid order without losing its units. holdfast atomically cancels the order and creates a new one
+         *     with a new ID.
+         *
+         *     - The units of the old order count as free, both in stock and in the user's limits.
+         *     - Prices, checks and `pay_by` are those of a new order. With a user token, however, the old `pay_by` is kept, so that a
+         *       buyer cannot hold units indefinitely.
+         *     - If the new order is refused, the old order is unchanged.
+         *
+         *     Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
+         *     refunded. The fields `replaced_by` on the old order and `replaces` on the new one link the two in responses, events and
+         *     PostgreSQL. The new order keeps the extras (docs/reference/routes.md), except for the discounts if its order lines cost another
+         *     amount. A price limit in the request applies to the order lines alone.
+         *
+         *     While a payment is under way (docs/guides/payments.md), the order has `"payment_pending": true`
+         *     and a replacement or partial cancellation returns `PAYMENT_PENDING` (docs/reference/problems.md).
+         */
         post: operations["replaceOrder"];
         delete?: never;
         options?: never;
@@ -376,7 +687,12 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the cluster time, by which sales open and close (never cached) */
+        /**
+         * Get the cluster time
+         * @description Sales open and close according to the cluster's clock. This response is never cached. For a countdown, request it once
+         *     and continue with the browser's monotonic clock. Do not use the `Holdfast-Time` header of a sale for this. Behind a
+         *     cache it can be several seconds old.
+         */
         get: operations["getTime"];
         put?: never;
         post?: never;
@@ -430,7 +746,15 @@ export interface paths {
         };
         /** Get a SKU and its stock */
         get: operations["getSku"];
-        /** Create or change a SKU */
+        /**
+         * Create or change a SKU
+         * @description This request requires a precondition header (docs/reference/http-api.md).
+         *
+         *     `parts` lists the SKUs that one unit is made of, such as
+         *     `[{"sku": "cup", "quantity": 1}, {"sku": "saucer", "quantity": 2}]`. The parts are fixed when the SKU is created, cannot
+         *     have parts themselves, and need data format 5. Such a SKU has no stock of its own: its figures are what the scarcest
+         *     part allows, and its offers have `"has_parts": true`. Leave it out when you add up stock.
+         */
         put: operations["putSku"];
         post?: never;
         delete?: never;
@@ -446,7 +770,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the changes of a SKU, newest first */
+        /**
+         * List the changes of a SKU
+         * @description The newest change comes first.
+         */
         get: operations["listStockChanges"];
         put?: never;
         post?: never;
@@ -463,7 +790,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the orders that cannot be fulfilled because units are missing */
+        /**
+         * List orders with missing units
+         * @description Lists the orders that cannot be fulfilled because their units were written off.
+         */
         get: operations["listMissing"];
         put?: never;
         post?: never;
@@ -480,7 +810,11 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List the changes of a sale, newest first */
+        /**
+         * List the changes of a sale
+         * @description Lists every change to a sale, newest first. Items from the same request have the same `version`. The history is stored
+         *     permanently in PostgreSQL.
+         */
         get: operations["listSaleChanges"];
         put?: never;
         post?: never;
@@ -500,7 +834,10 @@ export interface paths {
         /** List leases */
         get: operations["listLeases"];
         put?: never;
-        /** Acquire a lease (a named lock) */
+        /**
+         * Acquire a lease
+         * @description A lease is a named lock that expires.
+         */
         post: operations["acquireLease"];
         delete?: never;
         options?: never;
@@ -550,7 +887,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the sale page (docs/guides/sale-page.md) */
+        /**
+         * Get the sale page
+         * @description Returns the page on which buyers order (docs/guides/sale-page.md).
+         */
         get: operations["salePage"];
         put?: never;
         post?: never;
@@ -567,7 +907,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the <holdfast-sale> element for your own page */
+        /**
+         * Get the sale element
+         * @description Returns the script that defines `<holdfast-sale>` for your own page.
+         */
         get: operations["saleElement"];
         put?: never;
         post?: never;
@@ -601,7 +944,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the description of a problem type */
+        /**
+         * Get the description of a problem type
+         * @description The `type` of a problem (docs/reference/problems.md) links to this page.
+         */
         get: operations["explainProblem"];
         put?: never;
         post?: never;
@@ -618,7 +964,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Check liveness */
+        /**
+         * Check liveness
+         * @description Returns 200 while the process runs.
+         */
         get: operations["live"];
         put?: never;
         post?: never;
@@ -635,7 +984,30 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Check readiness for orders */
+        /**
+         * Check readiness
+         * @description Returns 200 if all of the following are true, and 503 otherwise:
+         *
+         *     - A leader reported within the last 2.5 seconds that it accepts orders.
+         *     - The gateway's credential is not revoked.
+         *     - The cluster has not lost its data (docs/reference/problems.md) since the gateway started.
+         *     - The gateway is not shutting down.
+         *
+         *     `/readyz?verbose` lists these checks and the last known status of each node. A node is either ready or shows its
+         *     progress in loading a checkpoint, replaying its log or installing a checkpoint.
+         *
+         *     #### Graceful shutdown
+         *
+         *     On SIGTERM or SIGINT, the gateway shuts down gracefully:
+         *
+         *     1. `/readyz` starts to fail immediately.
+         *     2. After `--drain-delay` (default 0 s), the gateway stops accepting connections.
+         *     3. It responds to every request that it has received, closes connections that have been idle for one second, and exits
+         *       with status 0. After that second, a read that still waits for its `min_index` gets 503 `INDEX_NOT_REACHED`.
+         *
+         *     If this has not finished `--drain-timeout` (default 30 s) after the delay, the gateway exits with status 1. A second
+         *     signal ends it immediately.
+         */
         get: operations["ready"];
         put?: never;
         post?: never;
@@ -669,7 +1041,12 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get this document */
+        /**
+         * Get the OpenAPI document
+         * @description The document follows OpenAPI 3.1. It includes the response schemas, one schema for each problem `code`, and the events
+         *     that webhooks receive. The default of a request field is in its description and in `x-default`, because generators make
+         *     a field with the keyword `default` required.
+         */
         get: operations["openapi"];
         put?: never;
         post?: never;
@@ -705,7 +1082,19 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Report a stock count */
+        /**
+         * Report a stock count
+         * @description To count a shelf while a sale is running, get the SKU, count the units, and send the count with the SKU's ETag in
+         *     `If-Match`. The request is refused if someone has changed the SKU's stock or definition in the meantime. Orders,
+         *     payments and cancellations do not count as such changes. The same applies to adjustments and write-offs.
+         *
+         *     Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
+         *     replace the `Idempotency-Key`: a retry with the same key returns the original response.
+         *
+         *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
+         *     its response has their number in `held_back`. A restored cluster responds to a count without `unshipped` with 503
+         *     `ARCHIVE_AWAY` while PostgreSQL cannot be read.
+         */
         post: operations["countStock"];
         delete?: never;
         options?: never;
@@ -722,7 +1111,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Write off lost units, even if orders hold them */
+        /**
+         * Write off lost units
+         * @description A write-off takes available units first, and then units that orders hold.
+         */
         post: operations["writeOffStock"];
         delete?: never;
         options?: never;
@@ -744,7 +1136,10 @@ export interface paths {
         delete?: never;
         options?: never;
         head?: never;
-        /** Change the default page content */
+        /**
+         * Change the default page content
+         * @description Sets the default branding (docs/guides/sale-page.md) of all sale pages. `null` or `""` removes a field.
+         */
         patch: operations["patchPage"];
         trace?: never;
     };
@@ -757,7 +1152,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Pause a sale */
+        /**
+         * Pause a sale
+         * @description A paused sale accepts no new orders and grants no new eligibility, in any phase.
+         */
         post: operations["pauseSale"];
         delete?: never;
         options?: never;
@@ -791,7 +1189,10 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Close a sale */
+        /**
+         * Close a sale
+         * @description When a sale closes, its unpaid orders keep their units and can be paid until their `pay_by`.
+         */
         post: operations["closeSale"];
         delete?: never;
         options?: never;
@@ -808,7 +1209,33 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Undo a rehearsal */
+        /**
+         * Clear a rehearsal
+         * @description A sale with `"rehearsal": true` is a test run. It uses real SKUs, limits and payments, and differs from a real sale as
+         *     follows:
+         *
+         *     - `GET /v1/sales` hides it from callers without an API key. `GET /v1/sales/{sale}` still returns it, so you can test
+         *       your pages.
+         *     - Its orders, and all events about its orders and eligibilities, have `"rehearsal": true`. **Programs that ship goods
+         *       must check this field.**
+         *     - You can undo it with `POST /v1/sales/{sale}/clear` or `holdfastctl sale clear SALE`.
+         *
+         *     Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities and strikes.
+         *     From data format 6 on, it also restocks the units that their refunds and exchanges wrote off, except those that were
+         *     `missing` then. Clear a rehearsal before you count or adjust its stock, or these units are added twice. As with any
+         *     refund, you must pay back money that was really paid.
+         *
+         *     Clearing also frees the idempotency keys of the sale's orders, refusals and order changes, so you can rehearse with the
+         *     keys that you will use later. For the same reason, stop any program that still retries a rehearsal request before you
+         *     resume the sale. **Payment IDs are not freed**, because the payment platform may report them again.
+         *
+         *     After clearing, you can rehearse again or turn the sale into the real one: `PATCH` it with `{"rehearsal": false}` and
+         *     resume it. `rehearsal` cannot change while the sale has orders or eligibilities (`SALE_IN_USE`), and a real sale cannot
+         *     be cleared (`NOT_A_REHEARSAL`).
+         *
+         *     Clear a rehearsal within the retention time after it ends (24 hours by default). After that you must cancel and refund
+         *     its orders individually.
+         */
         post: operations["clearSale"];
         delete?: never;
         options?: never;
@@ -825,7 +1252,15 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Reopen a closed sale */
+        /**
+         * Reopen a closed sale
+         * @description To continue a sale that ended at `closes_at`, `PATCH` a later `closes_at`. To continue a sale that someone closed, send
+         *     `POST /v1/sales/{sale}/reopen`, optionally with `{"closes_at": "…"}`. Users keep their eligibility, and their earlier
+         *     orders still count against their limits.
+         *
+         *     Both are possible until `closes_at` plus the retention time (24 hours by default). After that the cluster discards the
+         *     sale's per-user data, and the response is `SALE_CLOSED`.
+         */
         post: operations["reopenSale"];
         delete?: never;
         options?: never;
@@ -841,10 +1276,16 @@ export interface paths {
             cookie?: never;
         };
         get?: never;
-        /** Offer a SKU in a sale, or replace its offer */
+        /**
+         * Add or replace an offer
+         * @description The body can omit `sku`, because the path has it.
+         */
         put: operations["putOffer"];
         post?: never;
-        /** Remove an offer from a sale */
+        /**
+         * Remove an offer from a sale
+         * @description The last offer of a sale cannot be removed.
+         */
         delete: operations["removeOffer"];
         options?: never;
         head?: never;
@@ -863,7 +1304,8 @@ export interface paths {
         put?: never;
         /**
          * Confirm the payment of an order
-         * @description payment_id makes a retry safe. A problem with payment_state to_return means that the money must be refunded.
+         * @description A shop system (docs/guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If
+         *     a problem has the `payment_state` `to_return`, you must refund the money.
          */
         post: operations["payOrder"];
         delete?: never;
@@ -881,7 +1323,14 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Extend the payment deadline of an order */
+        /**
+         * Extend the payment deadline
+         * @description Postpones the deadline of an unpaid order, even after its sale has ended. The order keeps its units until the new
+         *     deadline.
+         *
+         *     The new deadline cannot be earlier than the current one or more than a year in the future. An expired order has already
+         *     released its units, so the request is refused with `ORDER_NOT_EXTENDABLE` (docs/reference/problems.md).
+         */
         post: operations["extendOrder"];
         delete?: never;
         options?: never;
@@ -898,7 +1347,29 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Refund an order, or a part of it */
+        /**
+         * Refund an order
+         * @description Records a refund. holdfast does not move money: pay the returned `refunded_now` back through your payment platform,
+         *     unless the checkout service (docs/guides/checkout-service.md) does.
+         *
+         *     A partial refund requires an `Idempotency-Key`. Without `lines` and `amount`, everything that remains of the order is
+         *     refunded. From data format (docs/operations/upgrade.md) 6 on, you can send both: these units are
+         *     then refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or to restock a unit whose
+         *     money the payment platform has already returned. An order with a kept fee stays `paid` without units. A later refund of
+         *     the last unit without `amount` returns all remaining money, including kept fees.
+         *
+         *     - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
+         *       with `REFUND_TOO_LARGE`.
+         *     - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
+         *       `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
+         *     - In format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote units
+         *       off, as a full refund at the payment platform does. The named units go back on sale, each at most once, and
+         *       `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
+         *       The events show three steps without money: all these units count as sold again, the named ones are restocked, and the
+         *       others are written off again. The last event is a further `order.refunded`, whose `refunded_now` is 0.
+         *     - An order in the status `refund_due` can only be refunded in full, and its refund does not change stock. `refunded_now`
+         *       excludes money that was already refunded on the payment platform (docs/guides/refunds.md).
+         */
         post: operations["refundOrder"];
         delete?: never;
         options?: never;
@@ -915,7 +1386,18 @@ export interface paths {
         };
         get?: never;
         put?: never;
-        /** Exchange the units of an order, or hand it over to another user */
+        /**
+         * Exchange an order
+         * @description Atomically moves a paid or unpaid order to other units of the same sale, to another user, or both. It also works after
+         *     the sale has ended, and needs data format 5. Read the guide (docs/guides/exchanges.md) before you exchange goods that
+         *     have been shipped.
+         *
+         *     A user can send only `lines` of the same price, and only until the sale's `buyer_exchange_until`.
+         *
+         *     A user cannot exchange an order that has `"exchanges_closed": true`. A `shop`, `support` or `admin` key
+         *     sets this field (docs/guides/exchanges.md) to `true` or `false` with
+         *     `PATCH /v1/orders/{order}`, which needs data format 6. Responses omit it while it is false.
+         */
         post: operations["exchangeOrder"];
         delete?: never;
         options?: never;
@@ -949,10 +1431,16 @@ export interface paths {
         };
         /** Get a user's denial and strikes */
         get: operations["getDenial"];
-        /** Block a user */
+        /**
+         * Block a user
+         * @description This request replaces an existing denial.
+         */
         put: operations["putDenial"];
         post?: never;
-        /** Unblock a user */
+        /**
+         * Unblock a user
+         * @description This request also deletes the user's strikes.
+         */
         delete: operations["removeDenial"];
         options?: never;
         head?: never;
@@ -966,7 +1454,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the delivery status of webhooks and other event receivers */
+        /**
+         * Get the delivery status of event receivers
+         * @description Lists the webhooks and other event receivers (docs/guides/events.md).
+         */
         get: operations["listSinks"];
         put?: never;
         post?: never;
@@ -983,7 +1474,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the name, role and permitted routes of this API key */
+        /** Get the permissions of this API key */
         get: operations["getCaller"];
         put?: never;
         post?: never;
@@ -1000,7 +1491,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the cluster's health and recent order statistics */
+        /** Get the cluster's health */
         get: operations["getCluster"];
         put?: never;
         post?: never;
@@ -1034,7 +1525,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the dashboard (docs/operations/dashboard.md) */
+        /**
+         * Get the dashboard
+         * @description Returns the dashboard (docs/operations/dashboard.md) for browsers.
+         */
         get: operations["dashboard"];
         put?: never;
         post?: never;
@@ -1132,6 +1626,7 @@ export interface components {
             next_cursor?: string;
         };
         SinkPage: {
+            /** @description all event receivers */
             items: components["schemas"]["Sink"][];
         };
         SkuPage: {
@@ -1145,30 +1640,47 @@ export interface components {
             next_cursor?: string;
         };
         Id: string;
-        /** @description a user id; responses show an id of more than 64 bytes as a hash */
+        /** @description a user ID; responses show an ID of more than 64 bytes as a hash */
         UserName: string;
         /** @description 13 digits of Crockford's base 32 */
         OrderId: string;
         Currency: string;
-        /** @description the shop's own id for an order, such as a cart number: 1 to 64 bytes of visible UTF-8 text without leading or trailing spaces */
+        /** @description the shop's own ID for an order, such as a cart number: 1 to 64 bytes of visible UTF-8 text without leading or trailing spaces */
         Reference: string;
         Empty: Record<string, never>;
         Sku: {
+            /** @description the SKU */
             id: components["schemas"]["Id"];
+            /** @description the name that buyers see */
             title: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the version of the SKU's definition
+             */
             version: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             available: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             reserved: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             sold: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the total stock, including reserved and sold units
+             */
             received: number;
             /**
              * Format: int64
-             * @description written-off units that orders still hold: available + reserved + sold = received + missing
+             * @description the written-off units that orders still hold: available + reserved + sold = received + missing
              */
             missing?: number;
             /**
@@ -1176,16 +1688,24 @@ export interface components {
              * @description stock is low at or below this number of available units; absent if not set
              */
             low_units?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the largest allowance that any offer of the SKU has had
+             */
             oversell_allowance?: number;
             /** @description what one unit is made of; the figures are then what the scarcest part allows. Absent without parts */
             parts?: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
         };
         SkuPut: {
+            /** @description the name that buyers see; default: empty */
             title?: string;
             /**
              * Format: int64
@@ -1194,65 +1714,111 @@ export interface components {
             low_units?: number;
             /** @description the SKUs that one unit is made of; fixed when the SKU is created; default: unchanged */
             parts?: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
+            /** @description the SKU */
             readonly id?: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the version of the SKU's definition
+             */
             readonly version?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             readonly available?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             readonly reserved?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             readonly sold?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the total stock, including reserved and sold units
+             */
             readonly received?: number;
             /**
              * Format: int64
-             * @description written-off units that orders still hold: available + reserved + sold = received + missing
+             * @description the written-off units that orders still hold: available + reserved + sold = received + missing
              */
             readonly missing?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the largest allowance that any offer of the SKU has had
+             */
             readonly oversell_allowance?: number;
         };
         Written: {
+            /** @description the SKU or sale */
             id: components["schemas"]["Id"];
+            /** @description its title */
             title?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description its version after the request
+             */
             version: number;
         };
         Adjustment: {
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the units to add or, if negative, to remove; not 0
+             */
             delta: number;
+            /** @description why you make this change, as free text */
             reason?: string;
         };
         Adjusted: {
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description as in the request
+             */
             delta: number;
+            /** @description as in the request */
             reason?: string;
         };
         Count: {
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the units on the shelf
+             */
             counted: number;
             /**
              * Format: int64
              * @description how many of the counted units are sold; default: all sold units
              */
             unshipped?: number;
+            /** @description why you make this change, as free text */
             reason?: string;
         };
         Counted: {
+            /** @description the SKU */
             sku: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description as in the request
+             */
             counted: number;
             /**
              * Format: int64
              * @description the resulting change of the total
              */
             change: number;
+            /** @description as in the request */
             reason: string;
             /**
              * Format: int64
@@ -1266,12 +1832,18 @@ export interface components {
              * @description lost units, whether or not orders hold them
              */
             units: number;
+            /** @description why you make this change, as free text */
             reason?: string;
         };
         WrittenOff: {
+            /** @description the SKU */
             sku?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description as in the request
+             */
             units?: number;
+            /** @description as in the request */
             reason?: string;
             /**
              * Format: int64
@@ -1285,14 +1857,24 @@ export interface components {
         };
         /** @description An order that cannot be fulfilled. */
         MissingOrder: {
+            /** @description the same as `order_id` */
             id: components["schemas"]["OrderId"];
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             reference?: components["schemas"]["Reference"];
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the user */
             user_id: components["schemas"]["Id"];
-            /** @enum {string} */
+            /**
+             * @description the order's status
+             * @enum {string}
+             */
             status: "pending_payment" | "paid";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the order was placed
+             */
             created_at: string;
             /**
              * Format: int64
@@ -1306,48 +1888,97 @@ export interface components {
             missing: number;
         };
         StockChange: {
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the sequence number of the event
+             */
             sequence: number;
-            /** @enum {string} */
+            /**
+             * @description what changed the stock
+             * @enum {string}
+             */
             kind: "adjustment" | "count" | "write_off" | "refund";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the units added or, if negative, removed
+             */
             change: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             available: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             reserved: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             sold: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the total stock, including reserved and sold units
+             */
             received: number;
             /**
              * Format: int64
-             * @description written-off units that orders still hold
+             * @description the written-off units that orders still hold
              */
             missing: number;
+            /** @description for a refund: the order */
             order?: components["schemas"]["OrderId"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the stock changed
+             */
             changed_at: string;
+            /** @description who changed it */
             by: string;
+            /** @description the reason that was given */
             reason: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the log index of the change
+             */
             log_index: number;
         };
         Offer: {
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
             /** @description the SKU's title, if it has one */
             title?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the price of one unit, in minor units
+             */
             unit_price: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of units in one order
+             */
             units_per_order_max: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description how many units can be sold beyond the available stock
+             */
             oversell_allowance: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             available?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             reserved?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             sold?: number;
             /** @description true if no unit is left, even when figures are hidden; absent otherwise */
             sold_out?: boolean;
@@ -1355,26 +1986,39 @@ export interface components {
             has_parts?: boolean;
         };
         OfferPut: {
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the price of one unit, in minor units
+             */
             unit_price: number;
             /**
              * Format: int64
-             * @description default: 1000000
+             * @description the maximum number of units in one order; default: 1000000
              */
             units_per_order_max?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description how many units can be sold beyond the available stock; default: 0
              */
             oversell_allowance?: number;
             /** @description the SKU's title, if it has one */
             readonly title?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             readonly available?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             readonly reserved?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             readonly sold?: number;
             /** @description true if no unit is left, even when figures are hidden; absent otherwise */
             readonly sold_out?: boolean;
@@ -1382,48 +2026,80 @@ export interface components {
             readonly has_parts?: boolean;
         };
         OneOfferPut: {
+            /** @description the SKU */
             sku?: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the price of one unit, in minor units
+             */
             unit_price: number;
             /**
              * Format: int64
-             * @description default: 1000000
+             * @description the maximum number of units in one order; default: 1000000
              */
             units_per_order_max?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description how many units can be sold beyond the available stock; default: 0
              */
             oversell_allowance?: number;
             /** @description the SKU's title, if it has one */
             readonly title?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             readonly available?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             readonly reserved?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             readonly sold?: number;
             /** @description true if no unit is left, even when figures are hidden; absent otherwise */
             readonly sold_out?: boolean;
             /** @description true if the SKU has parts, which other offers may share: do not add up its figures */
             readonly has_parts?: boolean;
         };
-        /** @description a JSON merge patch (RFC 7396): what is not named stays as it is, null resets to the default */
+        /** @description a JSON merge patch (RFC 7396): omitted fields are unchanged, and `null` resets an optional field to its default */
         OneOfferPatch: {
+            /** @description the SKU */
             sku?: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the price of one unit, in minor units
+             */
             unit_price?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of units in one order
+             */
             units_per_order_max?: number | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description how many units can be sold beyond the available stock
+             */
             oversell_allowance?: number | null;
             /** @description the SKU's title, if it has one */
             readonly title?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units that can be ordered
+             */
             readonly available?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in unpaid orders
+             */
             readonly reserved?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description units in paid orders
+             */
             readonly sold?: number;
             /** @description true if no unit is left, even when figures are hidden; absent otherwise */
             readonly sold_out?: boolean;
@@ -1431,15 +2107,29 @@ export interface components {
             readonly has_parts?: boolean;
         };
         OfferWritten: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the price of one unit, in minor units
+             */
             unit_price: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of units in one order
+             */
             units_per_order_max: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description how many units can be sold beyond the available stock
+             */
             oversell_allowance: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the sale's version after the request
+             */
             version: number;
         };
         /** @description a claim that a user's token must have to take part in the sale */
@@ -1448,7 +2138,7 @@ export interface components {
             name: string;
             /**
              * Format: int64
-             * @description the claim must be a time of at most this age; 0: any time, or true
+             * @description the claim must be a time of at most this age; with 0, the default, it can be any time or `true`
              */
             max_age_ms?: number;
         };
@@ -1458,30 +2148,58 @@ export interface components {
             name: string;
             /**
              * Format: int64
-             * @description the claim must be a time of at most this age; 0: any time, or true
+             * @description the claim must be a time of at most this age; with 0, the default, it can be any time or `true`
              */
             max_age_ms?: number;
         };
         Sale: {
+            /** @description the sale */
             id: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the version of the sale's definition
+             */
             version: number;
-            /** @enum {string} */
+            /**
+             * @description the current phase (docs/reference/routes.md)
+             * @enum {string}
+             */
             phase: "scheduled" | "eligibility" | "waiting" | "open" | "paused" | "closed";
+            /** @description true if no offer has units left */
             sold_out: boolean;
+            /** @description the name that buyers see */
             title: string;
+            /** @description the currency of all prices */
             currency: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the start of the window in which eligibility is granted; set both ends or neither
+             */
             eligibility_opens_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of that window
+             */
             eligibility_closes_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time from which buyers can order
+             */
             opens_at: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time at which the sale ends
+             */
             closes_at: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the time to pay, in milliseconds
+             */
             payment_timeout_ms: number;
-            /** @enum {string} */
+            /**
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it
+             * @enum {string}
+             */
             late_payment: "refund" | "accept_if_available";
             /** @description always true if there is an open_to_all_at */
             eligibility_required: boolean;
@@ -1497,17 +2215,35 @@ export interface components {
             eligibility_granted_by?: "users" | "shop";
             /** @description the sale is a test run and can be cleared */
             rehearsal?: boolean;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of unpaid and paid orders per user
+             */
             orders_per_user_max: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of units per user; 0 means no limit
+             */
             units_per_user_max: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of eligibilities; 0 means no limit
+             */
             eligibility_limit: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of eligibilities per 1000 units on offer; 0 means no limit
+             */
             eligibility_ratio_permille: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of unpaid orders (strikes) after which a user is put on the denylist; 0 means never
+             */
             strikes_max: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description how long that denial lasts; 0 means permanently. It never shortens an existing denial
+             */
             denial_ms: number;
             /** @description nobody can order, and only callers with an API key see the sale */
             draft?: boolean;
@@ -1528,7 +2264,7 @@ export interface components {
              * @description for a draw: when entries close
              */
             draws_at?: string;
-            /** @description for a draw: which public value will rank the entries */
+            /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
             draw_source?: string;
             /**
              * Format: int64
@@ -1554,7 +2290,10 @@ export interface components {
             currency_decimals?: number;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaim"][];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of eligible users
+             */
             eligibilities_granted?: number;
             /**
              * Format: int64
@@ -1563,12 +2302,12 @@ export interface components {
             orders_placed?: number;
             /**
              * Format: int64
-             * @description orders paid, in time or late; an order refunded later still counts
+             * @description orders paid on time or late; an order refunded later still counts
              */
             orders_paid?: number;
             /**
              * Format: int64
-             * @description orders not paid in time; one that is paid late and accepted counts in orders_paid, too
+             * @description orders not paid on time; one that is paid late and accepted counts in orders_paid, too
              */
             orders_expired?: number;
             /**
@@ -1578,7 +2317,7 @@ export interface components {
             orders_cancelled?: number;
             /**
              * Format: int64
-             * @description unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled
+             * @description unpaid orders that were replaced, partly cancelled or exchanged; each adds 1 to `orders_placed` and `orders_cancelled`
              */
             orders_replaced?: number;
             /**
@@ -1591,32 +2330,49 @@ export interface components {
              * @description people in the waiting line
              */
             waiting?: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description with an API key: when the sale was last changed
+             */
             changed_at?: string;
-            /** @description name of an API key, or holdfastctl */
+            /** @description with an API key: the name of the API key that made that change, or `holdfastctl` and the user who ran it */
             changed_by?: string;
+            /** @description the SKUs on sale, with their prices and stock */
             offers: components["schemas"]["Offer"][];
         };
-        /** @description null selects the default of an optional field. Read-only fields are ignored. */
+        /** @description `null` selects the default of an optional field. Read-only fields are ignored. */
         SalePut: {
-            /** @description default: "" */
+            /** @description the name that buyers see; default: "" */
             title?: string;
+            /** @description the currency of all prices */
             currency: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the start of the window in which eligibility is granted; set both ends or neither
+             */
             eligibility_opens_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of that window
+             */
             eligibility_closes_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time from which buyers can order
+             */
             opens_at: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time at which the sale ends
+             */
             closes_at: string;
             /**
              * Format: int64
-             * @description default: 900000
+             * @description the time to pay, in milliseconds; default: 900000
              */
             payment_timeout_ms?: number;
             /**
-             * @description default: "accept_if_available"
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it; default: "accept_if_available"
              * @enum {string}
              */
             late_payment?: "refund" | "accept_if_available";
@@ -1636,32 +2392,32 @@ export interface components {
             rehearsal?: boolean;
             /**
              * Format: int64
-             * @description default: 1
+             * @description the maximum number of unpaid and paid orders per user; default: 1
              */
             orders_per_user_max?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description the maximum number of units per user; 0 means no limit; default: 0
              */
             units_per_user_max?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description the maximum number of eligibilities; 0 means no limit; default: 0
              */
             eligibility_limit?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description the maximum number of eligibilities per 1000 units on offer; 0 means no limit; default: 0
              */
             eligibility_ratio_permille?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description the number of unpaid orders (strikes) after which a user is put on the denylist; 0 means never; default: 0
              */
             strikes_max?: number;
             /**
              * Format: int64
-             * @description default: 0
+             * @description how long that denial lasts; 0 means permanently. It never shortens an existing denial; default: 0
              */
             denial_ms?: number;
             /** @description nobody can order, and only callers with an API key see the sale; default: false */
@@ -1683,7 +2439,7 @@ export interface components {
              * @description for a draw: when entries close
              */
             draws_at?: string;
-            /** @description for a draw: which public value will rank the entries */
+            /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
             draw_source?: string;
             /**
              * Format: int64
@@ -1704,19 +2460,31 @@ export interface components {
             free_orders_wait?: boolean;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaimPut"][];
+            /** @description the SKUs to sell, with their prices */
             offers: components["schemas"]["OfferPut"][];
+            /** @description the sale */
             readonly id?: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the version of the sale's definition
+             */
             readonly version?: number;
-            /** @enum {string} */
+            /**
+             * @description the current phase (docs/reference/routes.md)
+             * @enum {string}
+             */
             readonly phase?: "scheduled" | "eligibility" | "waiting" | "open" | "paused" | "closed";
+            /** @description true if no offer has units left */
             readonly sold_out?: boolean;
             /**
              * Format: int64
              * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
              */
             readonly currency_decimals?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of eligible users
+             */
             readonly eligibilities_granted?: number;
             /**
              * Format: int64
@@ -1725,12 +2493,12 @@ export interface components {
             readonly orders_placed?: number;
             /**
              * Format: int64
-             * @description orders paid, in time or late; an order refunded later still counts
+             * @description orders paid on time or late; an order refunded later still counts
              */
             readonly orders_paid?: number;
             /**
              * Format: int64
-             * @description orders not paid in time; one that is paid late and accepted counts in orders_paid, too
+             * @description orders not paid on time; one that is paid late and accepted counts in orders_paid, too
              */
             readonly orders_expired?: number;
             /**
@@ -1740,7 +2508,7 @@ export interface components {
             readonly orders_cancelled?: number;
             /**
              * Format: int64
-             * @description unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled
+             * @description unpaid orders that were replaced, partly cancelled or exchanged; each adds 1 to `orders_placed` and `orders_cancelled`
              */
             readonly orders_replaced?: number;
             /**
@@ -1753,26 +2521,49 @@ export interface components {
              * @description people in the waiting line
              */
             readonly waiting?: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description with an API key: when the sale was last changed
+             */
             readonly changed_at?: string;
-            /** @description name of an API key, or holdfastctl */
+            /** @description with an API key: the name of the API key that made that change, or `holdfastctl` and the user who ran it */
             readonly changed_by?: string;
         };
-        /** @description a JSON merge patch (RFC 7396): what is not named stays as it is, null resets to the default, offers are replaced as a whole */
+        /** @description a JSON merge patch (RFC 7396): omitted fields are unchanged, and `null` resets an optional field to its default. `offers` is replaced as a whole */
         SalePatch: {
+            /** @description the name that buyers see */
             title?: string | null;
+            /** @description the currency of all prices */
             currency?: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the start of the window in which eligibility is granted; set both ends or neither
+             */
             eligibility_opens_at?: string | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of that window
+             */
             eligibility_closes_at?: string | null;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time from which buyers can order
+             */
             opens_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time at which the sale ends
+             */
             closes_at?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the time to pay, in milliseconds
+             */
             payment_timeout_ms?: number | null;
-            /** @enum {string|null} */
+            /**
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it
+             * @enum {string|null}
+             */
             late_payment?: "refund" | "accept_if_available" | null;
             /** @description always true if there is an open_to_all_at */
             eligibility_required?: boolean | null;
@@ -1788,17 +2579,35 @@ export interface components {
             eligibility_granted_by?: "users" | "shop" | null;
             /** @description the sale is a test run and can be cleared */
             rehearsal?: boolean | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of unpaid and paid orders per user
+             */
             orders_per_user_max?: number | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of units per user; 0 means no limit
+             */
             units_per_user_max?: number | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of eligibilities; 0 means no limit
+             */
             eligibility_limit?: number | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of eligibilities per 1000 units on offer; 0 means no limit
+             */
             eligibility_ratio_permille?: number | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of unpaid orders (strikes) after which a user is put on the denylist; 0 means never
+             */
             strikes_max?: number | null;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description how long that denial lasts; 0 means permanently. It never shortens an existing denial
+             */
             denial_ms?: number | null;
             /** @description nobody can order, and only callers with an API key see the sale */
             draft?: boolean | null;
@@ -1819,7 +2628,7 @@ export interface components {
              * @description for a draw: when entries close
              */
             draws_at?: string | null;
-            /** @description for a draw: which public value will rank the entries */
+            /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
             draw_source?: string | null;
             /**
              * Format: int64
@@ -1840,19 +2649,31 @@ export interface components {
             free_orders_wait?: boolean | null;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaimPut"][] | null;
+            /** @description the SKUs to sell, with their prices */
             offers?: components["schemas"]["OfferPut"][];
+            /** @description the sale */
             readonly id?: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the version of the sale's definition
+             */
             readonly version?: number;
-            /** @enum {string} */
+            /**
+             * @description the current phase (docs/reference/routes.md)
+             * @enum {string}
+             */
             readonly phase?: "scheduled" | "eligibility" | "waiting" | "open" | "paused" | "closed";
+            /** @description true if no offer has units left */
             readonly sold_out?: boolean;
             /**
              * Format: int64
              * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
              */
             readonly currency_decimals?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of eligible users
+             */
             readonly eligibilities_granted?: number;
             /**
              * Format: int64
@@ -1861,12 +2682,12 @@ export interface components {
             readonly orders_placed?: number;
             /**
              * Format: int64
-             * @description orders paid, in time or late; an order refunded later still counts
+             * @description orders paid on time or late; an order refunded later still counts
              */
             readonly orders_paid?: number;
             /**
              * Format: int64
-             * @description orders not paid in time; one that is paid late and accepted counts in orders_paid, too
+             * @description orders not paid on time; one that is paid late and accepted counts in orders_paid, too
              */
             readonly orders_expired?: number;
             /**
@@ -1876,7 +2697,7 @@ export interface components {
             readonly orders_cancelled?: number;
             /**
              * Format: int64
-             * @description unpaid orders that gave way to a new one; each adds 1 to orders_placed and orders_cancelled
+             * @description unpaid orders that were replaced, partly cancelled or exchanged; each adds 1 to `orders_placed` and `orders_cancelled`
              */
             readonly orders_replaced?: number;
             /**
@@ -1889,9 +2710,12 @@ export interface components {
              * @description people in the waiting line
              */
             readonly waiting?: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description with an API key: when the sale was last changed
+             */
             readonly changed_at?: string;
-            /** @description name of an API key, or holdfastctl */
+            /** @description with an API key: the name of the API key that made that change, or `holdfastctl` and the user who ran it */
             readonly changed_by?: string;
         };
         SaleReopen: {
@@ -1902,36 +2726,52 @@ export interface components {
             closes_at?: string | null;
         };
         SaleControlled: {
+            /** @description the sale */
             id: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description its version after the request
+             */
             version: number;
+            /** @description its phase after the request */
             phase: string;
         };
-        /** @description a change of the sale's own fields or, with sku, of one offer */
+        /** @description a change of the sale's own fields or, with `sku`, of one offer */
         SaleChange: {
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the sequence number of the event
+             */
             sequence: number;
             /**
              * Format: int64
              * @description the sale's version after the change
              */
             version: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the change was made
+             */
             changed_at: string;
-            /** @description name of the API key, or holdfastctl with the user */
+            /** @description the name of the API key, or `holdfastctl` and the user who ran it */
             by?: string;
+            /** @description the SKU */
             sku?: components["schemas"]["Id"];
-            /** @description the changed fields by name; null means that there was or is no value */
+            /** @description the changed fields by name, each with `old` and `new`; null means no value */
             fields?: {
                 [key: string]: {
                     old?: unknown;
                     new?: unknown;
                 };
             };
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the log index of the change
+             */
             log_index?: number;
         };
         EligibilityPost: {
+            /** @description the user */
             user_id?: components["schemas"]["UserName"];
             /**
              * Format: date-time
@@ -1940,9 +2780,14 @@ export interface components {
             use_by?: string;
         };
         EligibilityGranted: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the user */
             user_id: components["schemas"]["Id"];
-            /** @constant */
+            /**
+             * @description the user is eligible
+             * @constant
+             */
             granted: true;
             /**
              * Format: date-time
@@ -1951,6 +2796,7 @@ export interface components {
             use_by?: string;
         };
         EligibilitiesPost: {
+            /** @description the users to invite */
             user_ids: components["schemas"]["UserName"][];
             /**
              * Format: date-time
@@ -1959,8 +2805,9 @@ export interface components {
             use_by?: string;
         };
         EligibilitiesGranted: {
-            /** @description in the order of the request */
+            /** @description one item for each user, in the sequence of the request */
             results: {
+                /** @description the user */
                 user_id: components["schemas"]["Id"];
                 /**
                  * Format: int64
@@ -1972,18 +2819,31 @@ export interface components {
                  * @description the deadline for ordering; absent if there is none
                  */
                 use_by?: string;
+                /** @description the error, if the request was refused */
                 problem?: components["schemas"]["Problem"];
             }[];
         };
         Eligibility: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the user */
             user_id: components["schemas"]["Id"];
+            /** @description whether the user is eligible */
             granted: boolean;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when eligibility was granted
+             */
             granted_at?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the user's unpaid and paid orders in this sale
+             */
             orders?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the units in those orders
+             */
             units?: number;
             /**
              * Format: date-time
@@ -1991,39 +2851,49 @@ export interface components {
              */
             use_by?: string;
         };
-        /** @enum {string} */
+        /**
+         * @description the order's status
+         * @enum {string}
+         */
         OrderStatus: "pending_payment" | "paid" | "cancelled" | "expired" | "refund_due" | "refunded";
         Extra: {
-            /** @description such as Delivery: 1 to 47 bytes of UTF-8 */
+            /** @description the name that buyers see, such as Delivery: 1 to 47 bytes of UTF-8 */
             label: string;
             /**
              * Format: int64
-             * @description minor units; a discount is negative
+             * @description the amount in minor units; a discount is negative
              */
             amount: number;
         };
         ExtraPut: {
-            /** @description such as Delivery: 1 to 47 bytes of UTF-8 */
+            /** @description the name that buyers see, such as Delivery: 1 to 47 bytes of UTF-8 */
             label: string;
             /**
              * Format: int64
-             * @description minor units; a discount is negative
+             * @description the amount in minor units; a discount is negative
              */
             amount: number;
         };
         OrderPost: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the buyer. It is required with an API key, and users can send only their own ID */
             user_id?: components["schemas"]["UserName"];
+            /** @description the order lines; quantities of the same SKU are added up */
             lines: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
             note?: string;
             /**
-             * @description line: if sold out, the user enters the waiting line; only for orders with one order line; default: "refuse"
+             * @description with `line`, the user enters the waiting line if the SKU is sold out; only for orders with one order line; default: "refuse"
              * @enum {string}
              */
             if_sold_out?: "refuse" | "line";
@@ -2032,17 +2902,25 @@ export interface components {
              * @description the highest acceptable total in minor units; a higher total is refused with PRICE_CHANGED
              */
             amount_max?: number;
-            /** @description delivery, tax, fees and discounts; only the shop sets them */
+            /** @description delivery, tax, fees and discounts; back ends only, and not if `if_sold_out` is `line` */
             extras?: components["schemas"]["ExtraPut"][];
         };
         OrderPlaced: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the user */
             user_id: components["schemas"]["Id"];
             status: components["schemas"]["OrderStatus"];
+            /** @description the order lines */
             lines: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
             /**
@@ -2055,32 +2933,46 @@ export interface components {
              * @description the sum of the order lines
              */
             goods_amount: number;
-            /** @description absent if there are none */
+            /** @description delivery, tax, fees and discounts; absent if there are none */
             extras?: components["schemas"]["Extra"][];
+            /** @description the currency of the amounts */
             currency: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the order was placed
+             */
             created_at: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by?: string;
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
             note?: string;
         };
         OrdersPost: {
+            /** @description the orders to place */
             orders: {
-                /** @description the Idempotency-Key of this order */
+                /** @description the order's idempotency key; sending it to `POST /v1/orders` finds the same order */
                 key: string;
+                /** @description the sale */
                 sale_id: components["schemas"]["Id"];
+                /** @description the order lines; quantities of the same SKU are added up */
                 lines: {
+                    /** @description the SKU */
                     sku: components["schemas"]["Id"];
-                    /** Format: int64 */
+                    /**
+                     * Format: int64
+                     * @description the number of units
+                     */
                     quantity: number;
                 }[];
                 reference?: components["schemas"]["Reference"];
                 /** @description a note from the shop or the buyer: one line of up to 120 bytes */
                 note?: string;
                 /**
-                 * @description line: if sold out, the user enters the waiting line; only for orders with one order line; default: "refuse"
+                 * @description with `line`, the user enters the waiting line if the SKU is sold out; only for orders with one order line; default: "refuse"
                  * @enum {string}
                  */
                 if_sold_out?: "refuse" | "line";
@@ -2089,39 +2981,58 @@ export interface components {
                  * @description the highest acceptable total in minor units; a higher total is refused with PRICE_CHANGED
                  */
                 amount_max?: number;
-                /** @description delivery, tax, fees and discounts; only the shop sets them */
+                /** @description delivery, tax, fees and discounts; back ends only, and not if `if_sold_out` is `line` */
                 extras?: components["schemas"]["ExtraPut"][];
+                /** @description the user */
                 user_id: components["schemas"]["Id"];
             }[];
         };
         OrdersPlaced: {
-            /** @description in the order of the request */
+            /** @description one item for each order, in the sequence of the request */
             results: {
+                /** @description the order's idempotency key */
                 key: string;
                 /**
                  * Format: int64
                  * @description the status that POST /v1/orders would return
                  */
                 status: number;
+                /** @description the order, if it was placed */
                 order?: components["schemas"]["OrderPlaced"];
+                /** @description the error, if the request was refused */
                 problem?: components["schemas"]["Problem"];
                 /** @description true if this is the stored response for a known key */
                 replayed?: boolean;
+                /** @description the entry, if the user entered the waiting line (202) */
                 entry?: components["schemas"]["Entry"];
             }[];
         };
         Order: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the order's version, which starts at 1 and grows with each change
+             */
             version: number;
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the user */
             user_id: components["schemas"]["Id"];
             status: components["schemas"]["OrderStatus"];
+            /** @description the order lines */
             lines: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the price of one unit, in minor units
+                 */
                 unit_price: number;
                 /**
                  * Format: int64
@@ -2144,23 +3055,39 @@ export interface components {
              * @description the sum of the order lines
              */
             goods_amount: number;
-            /** @description absent if there are none */
+            /** @description delivery, tax, fees and discounts; absent if there are none */
             extras?: components["schemas"]["Extra"][];
             /**
              * Format: int64
              * @description the total of all refunds
              */
             refunded_amount: number;
+            /** @description the currency of the amounts */
             currency: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the order was placed
+             */
             created_at: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the order last changed
+             */
             changed_at?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the log index at which the order was placed
+             */
             created_index?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the log index of its last change
+             */
             changed_index?: number;
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
@@ -2186,31 +3113,50 @@ export interface components {
             exchanges_closed?: boolean;
         };
         OrderChanged: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status: components["schemas"]["OrderStatus"];
         };
         OrderReplaced: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status: components["schemas"]["OrderStatus"];
+            /** @description the old order, if `order_id` is a new one */
             replaces?: components["schemas"]["OrderId"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the amount in minor units
+             */
             amount?: number;
+            /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by?: string;
         };
         OrderCancel: {
             /** @description cancel only these units; the rest becomes a new order */
             lines?: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
         };
         OrderReplace: {
+            /** @description the order lines; quantities of the same SKU are added up */
             lines: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
             reference?: components["schemas"]["Reference"];
@@ -2222,31 +3168,38 @@ export interface components {
              */
             amount_max?: number;
         };
-        /** @description send lines, user_id or both; a user can send only lines */
+        /** @description send `lines`, `user_id` or both */
         OrderExchange: {
             /** @description all units of the new order; default: those that the order holds */
             lines?: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
             /** @description the owner of the new order; default: the present one */
             user_id?: components["schemas"]["UserName"];
-            /** @description accept units that cost more, without a charge; default: false */
+            /** @description accepts units that cost more than those of a paid order, without a charge; default: false */
             waive_difference?: boolean;
-            /** @description whether the units that a paid order gives back go on sale; default: true */
+            /** @description puts the units that a paid order gives back on sale; with `false`, they leave the stock; default: true */
             restock?: boolean;
         };
-        /** @description the new order */
+        /** @description the response describes the new order */
         OrderExchanged: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status: components["schemas"]["OrderStatus"];
+            /** @description the old order */
             replaces: components["schemas"]["OrderId"];
             /**
              * Format: int64
              * @description the total of the new order; 0 if the old order was paid
              */
             amount: number;
+            /** @description the currency of the amounts */
             currency: components["schemas"]["Currency"];
             /**
              * Format: date-time
@@ -2262,24 +3215,31 @@ export interface components {
             refunded_now?: number;
         };
         OrderRefund: {
-            /** @description refund these units only */
+            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. They no longer count as sold or against the user's limits */
             lines?: {
+                /** @description the SKU */
                 sku: components["schemas"]["Id"];
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the number of units
+                 */
                 quantity: number;
             }[];
             /**
              * Format: int64
-             * @description refund this much money, in minor units. Alone it refunds no units, and must not be 0. With lines, from data format 6 on, it replaces their price
+             * @description refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold unless it is all that remains. With `lines` it replaces their price
              */
             amount?: number;
-            /** @description default: false */
+            /** @description puts the refunded units back on sale; with `amount`, it needs `lines`; default: false */
             restock?: boolean;
+            /** @description why you make this change, as free text */
             reason?: string;
         };
         OrderRefunded: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status: components["schemas"]["OrderStatus"];
+            /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
             /**
              * Format: int64
@@ -2296,33 +3256,38 @@ export interface components {
         OrderExtend: {
             /**
              * Format: date-time
-             * @description the new deadline, later than the present one and at most a year from now
+             * @description the new deadline
              */
             pay_by?: string;
             /**
              * Format: int64
-             * @description milliseconds to add to the deadline; requires an Idempotency-Key
+             * @description milliseconds to add to the deadline; requires an `Idempotency-Key`, because a retry would otherwise add them twice
              */
             extend_ms?: number;
         };
         OrderExtended: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status: components["schemas"]["OrderStatus"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by: string;
         };
         OrderPatch: {
-            /** @description null removes the value */
+            /** @description `null` removes the value */
             reference?: components["schemas"]["Reference"] | null;
-            /** @description null removes the value */
+            /** @description `null` removes the value */
             note?: string | null;
-            /** @description null removes the value */
+            /** @description `null` removes the value */
             extras?: components["schemas"]["ExtraPut"][] | null;
-            /** @description null removes the value */
+            /** @description `null` removes the value */
             exchanges_closed?: boolean | null;
         };
-        /** @description it has the amounts and checkout_url if the request set extras */
+        /** @description the response has the amounts and checkout_url if the request set extras */
         OrderPatched: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status?: components["schemas"]["OrderStatus"];
             reference?: components["schemas"]["Reference"];
@@ -2338,64 +3303,90 @@ export interface components {
              * @description the sum of the order lines
              */
             goods_amount?: number;
-            /** @description absent if there are none */
+            /** @description delivery, tax, fees and discounts; absent if there are none */
             extras?: components["schemas"]["Extra"][];
+            /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
-            /** @description where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured, nothing is to be paid, or a payment is under way */
+            /** @description the URL of your checkout (docs/guides/checkout.md) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
             /** @description true if the request set it to true */
             exchanges_closed?: boolean;
         };
         OrderRequest: {
+            /** @description the idempotency key of the request */
             key?: string;
-            /** @enum {string} */
+            /**
+             * @description the outcome of the request
+             *
+             *     - `pending`: The outcome is not known yet.
+             *     - `placed`: The order was placed, and `order_id` identifies it.
+             *     - `refused`: The order was refused with `problem`.
+             *     - `not_placed`: Nothing happened. Send the order again.
+             *     - `in_line`: The SKU was sold out, and the user entered the waiting line with `entry_id`.
+             * @enum {string}
+             */
             state: "pending" | "placed" | "refused" | "not_placed" | "in_line";
+            /** @description the order */
             order_id?: components["schemas"]["OrderId"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the amount in minor units
+             */
             amount?: number;
+            /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
             /**
              * Format: int64
              * @description the sum of the order lines
              */
             goods_amount?: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the order was placed
+             */
             created_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline
+             */
             pay_by?: string;
+            /** @description the user */
             user_id?: components["schemas"]["Id"];
             /** @description the order's current status */
             status?: components["schemas"]["OrderStatus"];
+            /** @description the error, if the request was refused */
             problem?: components["schemas"]["Problem"];
             /**
              * Format: date-time
              * @description for a pending request: the time by which the outcome is known
              */
             until?: string;
+            /** @description the ID of the entry in the waiting line or draw */
             entry_id?: string;
         };
-        /** @description The payment's fields can be at the top level or inside data. Unknown fields are ignored */
+        /** @description The payment's fields can be at the top level or inside `data`. Unknown fields are ignored */
         PaymentEvent: {
             /** @description payment.succeeded: money was received; payment.refunded: some or all of it was refunded; payment.pending: it is under way; payment.failed: it will not arrive. Other types are ignored */
             type: string;
-            /** @description the platform's id of this payment; default: the event's webhook-id */
+            /** @description the platform's ID of this payment; default: the event's webhook-id */
             payment_id?: string | number | null;
+            /** @description the order */
             order_id?: components["schemas"]["OrderId"];
             /** @description the order's reference, as an alternative to order_id */
             reference?: string | null;
             /**
              * Format: int64
-             * @description minor units of the currency
+             * @description the amount in minor units
              */
             amount?: number;
-            /** @description ISO 4217, in any case */
+            /** @description the ISO 4217 code, in upper or lower case */
             currency?: string;
             /**
              * Format: date-time
              * @description when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as on time even if it is reported late
              */
             paid_at?: string | number | null;
-            /** @description for payment.succeeded: they replace the order's extras if they add up to amount with its order lines. Anything else is ignored */
+            /** @description for payment.succeeded: they replace the order's extras if they add up to `amount` with its order lines. Anything else is ignored */
             extras?: components["schemas"]["ExtraPut"][] | null;
             /**
              * Format: int64
@@ -2412,27 +3403,29 @@ export interface components {
              * @description for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in seconds); it lets a later event lower the total after a failed refund or a won dispute
              */
             as_of?: string | number | null;
-            /** @description for payment.refunded: the reason, such as chargeback */
+            /** @description for payment.refunded: the reason, such as chargeback; up to 120 bytes are stored */
             reason?: string | null;
+            /** @description an optional wrapper */
             data?: {
-                /** @description the platform's id of this payment; default: the event's webhook-id */
+                /** @description the platform's ID of this payment; default: the event's webhook-id */
                 payment_id?: string | number | null;
+                /** @description the order */
                 order_id?: components["schemas"]["OrderId"];
                 /** @description the order's reference, as an alternative to order_id */
                 reference?: string | null;
                 /**
                  * Format: int64
-                 * @description minor units of the currency
+                 * @description the amount in minor units
                  */
                 amount?: number;
-                /** @description ISO 4217, in any case */
+                /** @description the ISO 4217 code, in upper or lower case */
                 currency?: string;
                 /**
                  * Format: date-time
                  * @description when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as on time even if it is reported late
                  */
                 paid_at?: string | number | null;
-                /** @description for payment.succeeded: they replace the order's extras if they add up to amount with its order lines. Anything else is ignored */
+                /** @description for payment.succeeded: they replace the order's extras if they add up to `amount` with its order lines. Anything else is ignored */
                 extras?: components["schemas"]["ExtraPut"][] | null;
                 /**
                  * Format: int64
@@ -2449,7 +3442,7 @@ export interface components {
                  * @description for payment.refunded: the time at which refunded_amount applied (RFC 3339 or Unix time in seconds); it lets a later event lower the total after a failed refund or a won dispute
                  */
                 as_of?: string | number | null;
-                /** @description for payment.refunded: the reason, such as chargeback */
+                /** @description for payment.refunded: the reason, such as chargeback; up to 120 bytes are stored */
                 reason?: string | null;
             } & {
                 [key: string]: unknown;
@@ -2458,13 +3451,14 @@ export interface components {
             [key: string]: unknown;
         };
         OrderPay: {
-            /** @description the payment's id at the payment platform */
+            /** @description the payment's ID at the payment platform */
             payment_id: string;
             /**
              * Format: int64
              * @description what the buyer paid
              */
             amount: number;
+            /** @description the currency of the amounts */
             currency: components["schemas"]["Currency"];
             /** @description delivery, tax, fees and discounts; only the shop sets them */
             extras?: components["schemas"]["ExtraPut"][];
@@ -2480,25 +3474,46 @@ export interface components {
             paid_at?: string;
         };
         OrderPaid: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             status: components["schemas"]["OrderStatus"];
+            /** @description the payment's ID at the payment platform */
             payment_id: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description what the buyer paid
+             */
             amount: number;
+            /** @description the currency of the amounts */
             currency: components["schemas"]["Currency"];
         };
         PaymentOutcome: {
-            /** @enum {string} */
+            /**
+             * @description the effect of the event
+             *
+             *     - `paid`: The order is paid.
+             *     - `refund_due`: The payment came too late, and you must refund it.
+             *     - `rejected`: The payment cannot pay this order. Refund it, or correct the report.
+             *     - `unmatched`: The event names no existing order. Refund the payment, or correct the report. If it has a `review_reason`, check it first.
+             *     - `ignored`: Nothing changed, and `reason` says why.
+             *     - `refunded`: A refund was recorded.
+             *     - `pending`: A payment is under way.
+             *     - `failed`: The payment that was under way has failed.
+             * @enum {string}
+             */
             outcome: "paid" | "refund_due" | "rejected" | "unmatched" | "ignored" | "refunded" | "pending" | "failed";
+            /** @description why the event was rejected or ignored, such as `AMOUNT_MISMATCH` */
             reason?: string;
+            /** @description an explanation for people */
             detail?: string;
+            /** @description the order */
             order_id?: components["schemas"]["OrderId"];
             status?: components["schemas"]["OrderStatus"];
             /** @description the order that replaced this one; you can report the payment for it */
             replaced_by?: components["schemas"]["OrderId"];
             /**
              * Format: date-time
-             * @description for pending and failed: the order's deadline now
+             * @description for `pending` and `failed`: the order's current deadline
              */
             pay_by?: string;
             /**
@@ -2506,18 +3521,21 @@ export interface components {
              * @description what the order costs, if the payment differs
              */
             order_amount?: number;
+            /** @description the currency of `order_amount` */
             order_currency?: components["schemas"]["Currency"];
+            /** @description the payment's ID at the payment platform */
             payment_id?: string;
             /**
-             * @description for a refund of a payment that must be refunded in full
+             * @description after a refund: the state of a payment that must be refunded in full
              * @enum {string}
              */
             state?: "to_return" | "returned";
             /**
              * Format: int64
-             * @description for a refund: the total refunded from the order or, if state is present, from the payment
+             * @description for a refund: the total refunded from the order or, if `state` is present, from the payment
              */
             refunded_amount?: number;
+            /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
             /**
              * Format: int64
@@ -2528,12 +3546,21 @@ export interface components {
             review_reason?: string;
         };
         Payment: {
+            /** @description the payment's ID at the payment platform */
             payment_id: string;
-            /** @enum {string} */
+            /**
+             * @description `to_return` until the payment is refunded
+             * @enum {string}
+             */
             state: "to_return" | "returned";
+            /** @description `LATE` for a late payment, `NOT_FOUND` for an unmatched one, or why it was rejected */
             reason?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the amount in minor units
+             */
             amount?: number;
+            /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
             /**
              * Format: int64
@@ -2542,30 +3569,46 @@ export interface components {
             currency_decimals?: number;
             /** @description fields that could not be parsed, as the platform sent them; amount and currency are absent if they are among them */
             unreadable?: string;
+            /** @description the order */
             order_id?: components["schemas"]["OrderId"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the payment was reported
+             */
             received_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the money was sent
+             */
             paid_at?: string;
             /**
              * Format: int64
-             * @description the part of amount that is already refunded, if any
+             * @description the part of `amount` that is already refunded, if any
              */
             refunded_amount?: number;
             /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
             review_reason?: string;
         };
-        /** @description oldest first */
         OrderPayments: {
+            /** @description the order */
             order_id: components["schemas"]["OrderId"];
             /** @description for an order that an exchange created: the order that has the payment */
             paid_with?: components["schemas"]["OrderId"];
+            /** @description the payments reported for the order, oldest first */
             payments: {
+                /** @description the payment's ID at the payment platform */
                 payment_id: string;
-                /** @enum {string} */
+                /**
+                 * @description whether the payment paid the order, came too late or was rejected
+                 * @enum {string}
+                 */
                 outcome: "paid" | "refund_due" | "rejected";
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the amount in minor units
+                 */
                 amount?: number;
+                /** @description the currency of the amounts */
                 currency?: components["schemas"]["Currency"];
                 /**
                  * Format: int64
@@ -2574,151 +3617,225 @@ export interface components {
                 currency_decimals?: number;
                 /** @description why it was rejected */
                 reason?: string;
-                /** Format: date-time */
+                /**
+                 * Format: date-time
+                 * @description when the payment was reported
+                 */
                 received_at: string;
-                /** Format: date-time */
+                /**
+                 * Format: date-time
+                 * @description when the money was sent
+                 */
                 paid_at?: string;
                 /**
                  * Format: int64
                  * @description for a payment to refund: the amount refunded so far
                  */
                 refunded_amount?: number;
-                /** Format: date-time */
+                /**
+                 * Format: date-time
+                 * @description when it was marked as refunded
+                 */
                 returned_at?: string;
+                /** @description who marked it as refunded */
                 returned_by?: string;
             }[];
+            /** @description the refunds of the order, oldest first */
             refunds: {
-                /** Format: date-time */
+                /**
+                 * Format: date-time
+                 * @description when the refund was recorded
+                 */
                 refunded_at: string;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the refunded money, in minor units
+                 */
                 amount: number;
+                /** @description the currency of the amounts */
                 currency: components["schemas"]["Currency"];
                 /**
                  * Format: int64
                  * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
                  */
                 currency_decimals?: number;
+                /** @description the reason that was given */
                 reason?: string;
                 /** @description the refunded units; empty if only money was refunded; negative if they count as sold again */
                 lines: {
+                    /** @description the SKU */
                     sku: components["schemas"]["Id"];
-                    /** Format: int64 */
+                    /**
+                     * Format: int64
+                     * @description the number of units
+                     */
                     quantity: number;
                 }[];
+                /** @description whether the units went back on sale */
                 restocked: boolean;
-                /** @description an API key's name, ctl for holdfastctl, platform for the payment platform */
+                /** @description the name of an API key, `ctl` for `holdfastctl`, or `platform` for the payment platform */
                 by?: string;
             }[];
         };
         LeasePost: {
+            /** @description the name of the lease */
             name: components["schemas"]["Id"];
+            /** @description who acquires it */
             owner: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds until it expires
+             */
             ttl_ms: number;
         };
         LeaseRenew: {
+            /** @description the current owner */
             owner: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the token that was granted
+             */
             fencing_token: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds from now until the lease expires
+             */
             ttl_ms: number;
         };
         Lease: {
+            /** @description the name of the lease */
             name: components["schemas"]["Id"];
+            /** @description who holds it */
             owner: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description a number that grows with each new owner; send it to renew or release the lease
+             */
             fencing_token: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the lease expires
+             */
             expires_at?: string;
         };
-        /** @description fields that the shop has not set are absent */
+        /** @description fields that are not set are absent. URLs must start with `https://` or `http://` */
         PageContent: {
             /** @description the shop's name */
             shop?: string;
-            /** @description what is sold: plain text of up to 1000 bytes, with line breaks */
+            /** @description the product description: plain text with line breaks */
             description?: string;
             /**
              * Format: uri
-             * @description its host must be listed in the gateway's picture-hosts
+             * @description the product picture; its host must be listed in the gateway's `picture-hosts`
              */
             picture_url?: string;
-            /** @description the picture's alternative text */
+            /** @description the picture's alternative text; a sale with its own picture does not inherit the default text */
             picture_text?: string;
             /**
              * Format: uri
-             * @description shown instead of the shop's name; its host must be listed in picture-hosts
+             * @description a logo that replaces the shop's name; its host must be listed in `picture-hosts`
              */
             logo_url?: string;
-            /** @description the shop's colour, such as #7a1f5c */
+            /** @description the colour of the button, such as `#7a1f5c` or `#fd0` */
             accent?: string;
             /**
              * Format: uri
              * @description the target of the logo and of the button shown after payment
              */
             home_url?: string;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the help link below the button
+             */
             help_url?: string;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the returns policy
+             */
             returns_url?: string;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the terms of sale
+             */
             terms_url?: string;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the privacy policy
+             */
             privacy_url?: string;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the legal notice
+             */
             imprint_url?: string;
-            /** @description shown next to the price, such as: VAT included, plus delivery */
+            /** @description a text next to the price, such as: VAT included, plus delivery */
             price_note?: string;
-            /** @description for link previews and browsers that request no supported language; default: en */
+            /** @description the language for link previews and for browsers that request no supported one; default: `en` */
             language?: string;
             /**
-             * @description whether search engines may list the page; absent: noindex
+             * @description with `index`, search engines may list the page, except for a rehearsal; default: `noindex`
              * @enum {string}
              */
             robots?: "index" | "noindex";
             /** @description with an API key: the fields that this sale overrides */
             own?: string[];
         };
-        /** @description a JSON merge patch (RFC 7396): what is not named stays as it is, null resets to the default */
+        /** @description a JSON merge patch (RFC 7396): omitted fields are unchanged, and `null` resets an optional field to its default */
         PageContentPatch: {
             /** @description the shop's name */
             shop?: string | null;
-            /** @description what is sold: plain text of up to 1000 bytes, with line breaks */
+            /** @description the product description: plain text with line breaks */
             description?: string | null;
             /**
              * Format: uri
-             * @description its host must be listed in the gateway's picture-hosts
+             * @description the product picture; its host must be listed in the gateway's `picture-hosts`
              */
             picture_url?: string | null;
-            /** @description the picture's alternative text */
+            /** @description the picture's alternative text; a sale with its own picture does not inherit the default text */
             picture_text?: string | null;
             /**
              * Format: uri
-             * @description shown instead of the shop's name; its host must be listed in picture-hosts
+             * @description a logo that replaces the shop's name; its host must be listed in `picture-hosts`
              */
             logo_url?: string | null;
-            /** @description the shop's colour, such as #7a1f5c */
+            /** @description the colour of the button, such as `#7a1f5c` or `#fd0` */
             accent?: string | null;
             /**
              * Format: uri
              * @description the target of the logo and of the button shown after payment
              */
             home_url?: string | null;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the help link below the button
+             */
             help_url?: string | null;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the returns policy
+             */
             returns_url?: string | null;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the terms of sale
+             */
             terms_url?: string | null;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the privacy policy
+             */
             privacy_url?: string | null;
-            /** Format: uri */
+            /**
+             * Format: uri
+             * @description the link to the legal notice
+             */
             imprint_url?: string | null;
-            /** @description shown next to the price, such as: VAT included, plus delivery */
+            /** @description a text next to the price, such as: VAT included, plus delivery */
             price_note?: string | null;
-            /** @description for link previews and browsers that request no supported language; default: en */
+            /** @description the language for link previews and for browsers that request no supported one; default: `en` */
             language?: string | null;
             /**
-             * @description whether search engines may list the page; absent: noindex
+             * @description with `index`, search engines may list the page, except for a rehearsal; default: `noindex`
              * @enum {string|null}
              */
             robots?: "index" | "noindex" | null;
@@ -2726,33 +3843,70 @@ export interface components {
             readonly own?: string[];
         };
         Denial: {
+            /** @description the user */
             user_id: components["schemas"]["Id"];
+            /** @description true while the user is blocked */
             denied: boolean;
+            /** @description why the user is blocked */
             reason?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of orders that the user left unpaid
+             */
             strikes?: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of the denial; absent if it is permanent
+             */
             until?: string;
         };
         DenialPut: {
+            /** @description why you make this change, as free text */
             reason?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of the denial; default: permanent
+             */
             until?: string;
+            /** @description the user */
             readonly user_id?: components["schemas"]["UserName"];
+            /** @description true while the user is blocked */
             readonly denied?: boolean;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of orders that the user left unpaid
+             */
             readonly strikes?: number;
         };
         Buyer: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
             /**
              * @description the buyer's current situation in this sale
+             *
+             *     - `soon`: The buyer cannot do anything yet. In a draw, entries have closed and the buyer has none; any remaining units can be ordered from `until`.
+             *     - `eligibility`: The sale requires eligibility, and the buyer can obtain it now.
+             *     - `granted`: The buyer has eligibility, and the sale opens later.
+             *     - `exhausted`: The buyer needs eligibility but cannot obtain it, for example because the limit is reached or only the shop grants it (`sale.eligibility_granted_by`). The sale will not open to everyone.
+             *     - `waiting`: The buyer can order within a minute. At `until`, a page can switch to `open` without polling.
+             *     - `open`: The buyer can order or, before a sale with a waiting line or draw opens, enter.
+             *     - `line`: The buyer is in the waiting line. After a draw, the buyer has won and gets an order when the sale opens.
+             *     - `draw`: The buyer has entered a draw that has not been made yet.
+             *     - `not_drawn`: Others won all units. The buyer keeps a position behind them, and `entry` shows the chance of getting a unit.
+             *     - `turn`: The buyer got `order` from the waiting line and must pay it.
+             *     - `pending`: The buyer placed `order` directly and must pay it.
+             *     - `paid`: `order` is paid and was not handed over.
+             *     - `sold_out`: No unit is available, or the winners of the draw get all of them. Units of unpaid orders may return.
+             *     - `expired`: The payment deadline has passed, or the payment came too late and will be refunded.
+             *     - `denied`: The buyer is on the denylist.
+             *     - `paused`: The sale is paused.
+             *     - `closed`: The sale has ended.
              * @enum {string}
              */
             state: "soon" | "eligibility" | "granted" | "exhausted" | "waiting" | "open" | "line" | "draw" | "not_drawn" | "turn" | "pending" | "paid" | "sold_out" | "expired" | "denied" | "paused" | "closed";
             /**
              * Format: date-time
-             * @description when the state changes by itself; absent if unknown
+             * @description the cluster time at which `state` changes by itself, for a countdown; absent if unknown
              */
             until?: string;
             /**
@@ -2762,59 +3916,87 @@ export interface components {
             next_ms: number;
             /**
              * Format: date-time
-             * @description the cluster's time
+             * @description the cluster time
              */
             time: string;
-            /** @description true if the buyer can enter the waiting line or draw; absent otherwise */
+            /** @description true if the buyer can enter the waiting line or draw instead of ordering; absent otherwise, as after `draws_at` */
             can_enter?: boolean;
-            /** @description a claim that the user's token needs for the next step, or null; only for user tokens */
+            /** @description a claim (docs/guides/token-claims.md) that the token needs for the next step, or null; absent for API keys */
             claim_needed?: string | null;
+            /** @description the buyer's eligibility, if there is one */
             eligibility?: components["schemas"]["Eligibility"];
-            /** @description the most relevant order; with `replaced_by`, unless a refund is due, it went to another user */
+            /** @description the buyer's most relevant order, if there is one */
             order?: components["schemas"]["Order"];
-            /** @description a paid order of the buyer in this sale other than `order`, and not exchanged */
+            /** @description the newest other order that the buyer has paid and not exchanged. Tell the buyer about it before you ask for a second payment */
             paid_order_id?: string;
             /**
              * Format: date-time
-             * @description when a payment for the unpaid `order` was rejected; absent once it is refunded
+             * @description when the newest rejected payment for the unpaid `order`, or for the order that it replaced, was received
              */
             payment_rejected_at?: string;
-            /** @description where the buyer pays the order (docs/guides/checkout.md); absent if no checkout is configured, nothing is to be paid, or a payment is under way */
+            /** @description the URL of your checkout (docs/guides/checkout.md) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
-            /** @description true: the buyer is on the denylist; absent otherwise */
+            /** @description true if the buyer is on the denylist; absent otherwise */
             denied?: boolean;
             /**
              * Format: date-time
-             * @description the buyer is on the denylist until then
+             * @description the end of the denial; absent if it is permanent
              */
             denied_until?: string;
+            /** @description the sale */
             sale: components["schemas"]["Sale"];
+            /** @description the buyer's entry in the waiting line or draw, if there is one */
             entry?: components["schemas"]["Entry"];
         };
         EntryPost: {
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of units
+             */
             quantity: number;
-            /** @description required with an API key */
+            /** @description the user; required with an API key */
             user_id?: components["schemas"]["UserName"];
         };
         Entry: {
+            /** @description the ID of the entry in the waiting line or draw */
             entry_id?: string;
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the user */
             user_id: components["schemas"]["Id"];
-            /** @enum {string} */
+            /**
+             * @description the state of the entry
+             *
+             *     - `waiting`: The buyer is waiting for a turn.
+             *     - `ordered`: The entry became the order in `order_id`.
+             *     - `left`: The buyer left the waiting line or draw.
+             *     - `over`: The entry will not get a turn.
+             * @enum {string}
+             */
             state: "waiting" | "ordered" | "left" | "over";
+            /** @description the SKU */
             sku: components["schemas"]["Id"];
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of units
+             */
             quantity: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the user entered
+             */
             entered_at?: string;
             /**
              * Format: int64
              * @description entries with an earlier rank; absent before the draw
              */
             people_ahead?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the units that those entries request
+             */
             units_ahead?: number;
             /**
              * @description smaller requests behind this entry are served first if too few units are free
@@ -2833,17 +4015,27 @@ export interface components {
             outlook?: "likely" | "possible" | "unlikely";
             /** @description the estimated wait; absent if no turn is expected */
             wait_ms?: {
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the lower estimate
+                 */
                 from: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the upper estimate
+                 */
                 to: number;
             };
             /** @description the order created from this entry */
             order_id?: components["schemas"]["OrderId"];
         };
         Draw: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
-            /** @enum {string} */
+            /**
+             * @description the progress of the draw; you can make it once it is `sealed`
+             * @enum {string}
+             */
             state: "open" | "sealing" | "sealed" | "ranking" | "done";
             /**
              * Format: date-time
@@ -2852,10 +4044,14 @@ export interface components {
             draws_at: string;
             /** @description which public value ranks the entries */
             source: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of entries
+             */
             entries?: number;
             /** @description SHA-256 of the list of entries */
             seal?: string;
+            /** @description the public value, once the draw is made */
             value?: string;
         };
         DrawPost: {
@@ -2863,66 +4059,108 @@ export interface components {
             value: string;
         };
         DrawMade: {
+            /** @description the sale */
             sale_id: components["schemas"]["Id"];
+            /** @description the public value */
             value: string;
         };
         Cluster: {
-            /** @description healthy, or what is wrong, as in holdfastctl status */
+            /** @description `healthy`, or what is wrong, as in `holdfastctl status` */
             status: string;
-            /** @description false if nobody can order; the first item of problems is the reason */
+            /** @description false if nobody can order; the first item of `problems` is the reason */
             takes_orders: boolean;
             /** @description problems that need attention, and what to do */
             problems: string[];
-            /** @description upcoming problems, such as a nearly reached limit, and what to do; status stays healthy */
+            /** @description upcoming problems, such as a nearly reached limit, and what to do; `status` stays `healthy` */
             warnings?: string[];
             /** @description the usage of each cluster limit */
             limits?: {
+                /** @description the name of the limit */
                 name?: string;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description how much is in use
+                 */
                 used?: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the limit
+                 */
                 max?: number;
             }[];
             /**
              * Format: int64
-             * @description absent if there is no leader
+             * @description the node that leads; absent if there is no leader
              */
             leader_id?: number;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the cluster time
+             */
             time?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the number of orders that the nodes have in memory
+             */
             orders_in_memory?: number;
+            /** @description the members of the cluster */
             nodes: {
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the node's ID
+                 */
                 id: number;
-                /** @enum {string} */
+                /**
+                 * @description its role in Raft
+                 * @enum {string}
+                 */
                 role: "leader" | "follower" | "candidate" | "voter" | "standby" | "spare";
+                /** @description whether it responds to this gateway */
                 answers: boolean;
+                /** @description whether it reports that it is ready */
                 ready?: boolean;
                 /**
                  * Format: int64
                  * @description committed log entries that this node has not applied; without a leader, as far as this node knows
                  */
                 entries_behind?: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the free space on its data disk
+                 */
                 disk_free_bytes?: number;
+                /** @description whether that disk is nearly full */
                 disk_low?: boolean;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description how far its clock is ahead of the majority's
+                 */
                 clock_offset_ms?: number;
+                /** @description its release */
                 version?: string;
             }[];
+            /** @description the progress of writing events to PostgreSQL */
             postgres: {
                 /**
                  * @description none: the cluster has no PostgreSQL, or there is no leader to report it
                  * @enum {string}
                  */
                 state: "none" | "configured" | "connected" | "not connected";
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the events that are not stored yet
+                 */
                 events_pending: number;
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the age of the oldest of them
+                 */
                 lag_ms: number;
+                /** @description the PostgreSQL servers */
                 servers: {
+                    /** @description the server's name */
                     name: string;
+                    /** @description whether the leader is connected to it */
                     connected: boolean;
                     /**
                      * Format: int64
@@ -2933,21 +4171,28 @@ export interface components {
             };
             /** @description this gateway's statistics for the last ten minutes: one value per step, oldest first */
             orders: {
-                /** Format: int64 */
+                /**
+                 * Format: int64
+                 * @description the length of a step
+                 */
                 step_ms: number;
+                /** @description orders that were placed */
                 placed: number[];
+                /** @description orders that were refused */
                 refused: number[];
+                /** @description the median response time, in microseconds */
                 p50_us: number[];
+                /** @description the 99th percentile of the response time, in microseconds */
                 p99_us: number[];
                 /** @description orders placed in the whole cluster; absent if the leader runs an older release */
                 cluster_placed?: number[];
-                /** @description 429 and 503 */
+                /** @description orders that got 429 or 503 */
                 turned_away: number[];
                 /** @description the leader at the end of each step; 0 if this gateway knew none */
                 leader_id: number[];
                 /**
                  * Format: date-time
-                 * @description when the last step ended, by the cluster's time
+                 * @description when the last step ended, by the cluster time
                  */
                 until?: string;
             };
@@ -2968,27 +4213,41 @@ export interface components {
                  * @description when the newest verified snapshot was saved
                  */
                 verified_at?: string;
-                /** @description what is wrong with the backup, and what to do; status stays healthy */
+                /** @description what is wrong with the backup, and what to do; `status` stays `healthy` */
                 warning?: string;
             };
         };
         Leader: {
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the node that should become the leader
+             */
             node_id: number;
         };
         Caller: {
             /** @description the name of the API key */
             name: string;
+            /** @description its role */
             role: string;
             /** @description what the role allows on this listener, such as POST /v1/orders/{order}/refund */
             routes: string[];
         };
         Sink: {
+            /** @description the name of the receiver */
             name: string;
-            /** @enum {string} */
+            /**
+             * @description how it receives events
+             * @enum {string}
+             */
             kind: "webhook" | "nats";
             /**
-             * @description away: the sink is unavailable; behind: it lags by more than 30 s
+             * @description the state of delivery
+             *
+             *     - `delivering`: The receiver is getting its events.
+             *     - `refusing`: It is getting events, but has refused some.
+             *     - `behind`: It has undelivered events that are older than 30 seconds.
+             *     - `away`: It is unavailable, and `reason` says why.
+             *     - `disabled`: It gets nothing until you run `holdfastctl webhook enable`.
              * @enum {string}
              */
             state: "delivering" | "refusing" | "behind" | "away" | "disabled";
@@ -3021,19 +4280,25 @@ export interface components {
             events_waiting: number;
             /**
              * Format: int64
-             * @description events given up on, until an administrator retries or skips them
+             * @description events whose automatic retries have ended; an administrator must retry or skip them
              */
             events_dead: number;
         };
         Version: {
+            /** @description the name of the program */
             program: string;
+            /** @description its release */
             version: string;
+            /** @description the version of the API */
             api: string;
             /** @description the source commit; ends with +changes if the sources were modified */
             commit: string;
         };
         Time: {
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the cluster time
+             */
             time: string;
         };
         OpenApi: Record<string, never>;
@@ -3095,7 +4360,7 @@ export interface components {
             replaces?: components["schemas"]["OrderId"];
             /** @description the next order, after a replacement, a partial cancellation or an exchange */
             replaced_by?: components["schemas"]["OrderId"];
-            /** @description absent if there are none */
+            /** @description delivery, tax, fees and discounts; absent if there are none */
             extras?: components["schemas"]["Extra"][];
             /** @description the order that has the payment, if the exchange of a paid order created this one */
             paid_with?: components["schemas"]["OrderId"];
@@ -3192,7 +4457,7 @@ export interface components {
             replaces?: components["schemas"]["OrderId"];
             /** @description the next order, after a replacement, a partial cancellation or an exchange */
             replaced_by?: components["schemas"]["OrderId"];
-            /** @description absent if there are none */
+            /** @description delivery, tax, fees and discounts; absent if there are none */
             extras?: components["schemas"]["Extra"][];
             /** @description the order that has the payment, if the exchange of a paid order created this one */
             paid_with?: components["schemas"]["OrderId"];
@@ -3852,15 +5117,16 @@ export interface components {
             status?: 404;
             /** @constant */
             code?: "NOT_FOUND";
+            /** @description the kind of the missing resource, such as `sku`, `sale`, `order`, `lease`, `user`, `eligibility`, `payment` or `order_request` */
             subject?: string;
             /**
              * Format: int64
-             * @description position in the request's lines, from 1
+             * @description the position of the first order line or offer at fault, counted from 1
              */
             line?: number;
-            /** @description when confirming a payment: to_return, returned or not_recorded */
+            /** @description when you confirm a payment (docs/reference/routes.md): `to_return`, `returned` or `not_recorded` */
             payment_state?: string;
-            /** @description when confirming a payment: why it may have paid the order; do not refund it automatically */
+            /** @description when you confirm a payment: why it may have paid the order; do not refund it automatically */
             review_reason?: string;
         } & {
             /**
@@ -4042,7 +5308,7 @@ export interface components {
             status?: 422;
             /** @constant */
             code?: "IDEMPOTENCY_KEY_REUSED";
-            /** @description when confirming a payment: to_return, returned or not_recorded */
+            /** @description when you confirm a payment (docs/reference/routes.md): `to_return`, `returned` or `not_recorded` */
             payment_state?: string;
         } & {
             /**
@@ -4059,7 +5325,10 @@ export interface components {
             status?: 412;
             /** @constant */
             code?: "STALE_VERSION";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the current version, if it was checked
+             */
             version?: number;
         } & {
             /**
@@ -4106,7 +5375,10 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "SALE_NOT_OPEN";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the sale or its eligibility window opens
+             */
             opens_at?: string;
         } & {
             /**
@@ -4123,9 +5395,15 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ELIGIBILITY_CLOSED";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the start of the window
+             */
             eligibility_opens_at?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of the window
+             */
             eligibility_closes_at?: string;
         } & {
             /**
@@ -4142,12 +5420,19 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ORDER_NOT_EXTENDABLE";
+            /** @description the order's current status */
             order_status?: string;
-            /** @description the order that took its place */
+            /** @description the new order, if this one was replaced, partly cancelled or exchanged */
             replaced_by?: components["schemas"]["OrderId"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description for an unpaid order: the current deadline
+             */
             pay_by?: string;
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description for an unpaid order: the latest possible deadline
+             */
             latest_pay_by?: string;
         } & {
             /**
@@ -4166,12 +5451,12 @@ export interface components {
             code?: "CANCEL_TOO_LARGE";
             /**
              * Format: int64
-             * @description units that the order has
+             * @description the units of that SKU that the order still has
              */
             quantity?: number;
             /**
              * Format: int64
-             * @description position in the request's lines, from 1
+             * @description the position of the first order line or offer at fault, counted from 1
              */
             line?: number;
         } & {
@@ -4234,7 +5519,10 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "LINE_CLOSED";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when entries closed
+             */
             draws_at?: string;
         } & {
             /**
@@ -4251,7 +5539,10 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "NOT_DRAWN";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when entries close
+             */
             draws_at?: string;
         } & {
             /**
@@ -4283,7 +5574,10 @@ export interface components {
             status?: 403;
             /** @constant */
             code?: "DENYLISTED";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the end of the denial; absent if it is permanent
+             */
             until?: string;
         } & {
             /**
@@ -4300,11 +5594,14 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "QUANTITY_LIMIT";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the maximum number of units
+             */
             limit?: number;
             /**
              * Format: int64
-             * @description position in the request's lines, from 1
+             * @description the position of the first order line or offer at fault, counted from 1
              */
             line?: number;
         } & {
@@ -4343,7 +5640,7 @@ export interface components {
             claim?: string;
             /**
              * Format: int64
-             * @description the claim must be a time of at most this age; absent: any time, or true
+             * @description the maximum age of the claim, if it has one
              */
             max_age_ms?: number;
         } & {
@@ -4376,14 +5673,27 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ORDER_LIMIT_REACHED";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the limit that was reached
+             */
             limit?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description what remains of a limit of orders
+             */
             orders_left?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description what remains of a limit of units
+             */
             units_left?: number;
+            /** @description the user's newest unpaid order in this sale, if there is one; its response may have been lost */
             order_id?: components["schemas"]["OrderId"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline of that order
+             */
             pay_by?: string;
         } & {
             /**
@@ -4402,16 +5712,20 @@ export interface components {
             code?: "SOLD_OUT";
             /**
              * Format: int64
-             * @description units that can still be ordered; not for users if the sale hides its figures
+             * @description the units that can still be ordered, including the oversell allowance; users do not get it if the sale hides its figures
              */
             available?: number;
             /**
              * Format: int64
-             * @description position in the request's lines, from 1
+             * @description the position of the first order line or offer at fault, counted from 1
              */
             line?: number;
+            /** @description the user's newest unpaid order in this sale, if there is one; its response may have been lost */
             order_id?: components["schemas"]["OrderId"];
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the payment deadline of that order
+             */
             pay_by?: string;
         } & {
             /**
@@ -4428,8 +5742,12 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "PRICE_CHANGED";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description what the order costs
+             */
             amount?: number;
+            /** @description the currency of the order */
             currency?: string;
         } & {
             /**
@@ -4461,12 +5779,13 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ORDER_NOT_PAYABLE";
+            /** @description the order's current status */
             order_status?: string;
-            /** @description the order that took its place */
+            /** @description the new order, if this one was replaced, partly cancelled or exchanged */
             replaced_by?: components["schemas"]["OrderId"];
-            /** @description when confirming a payment: to_return, returned or not_recorded */
+            /** @description when you confirm a payment (docs/reference/routes.md): `to_return`, `returned` or `not_recorded` */
             payment_state?: string;
-            /** @description when confirming a payment: why it may have paid the order; do not refund it automatically */
+            /** @description when you confirm a payment: why it may have paid the order; do not refund it automatically */
             review_reason?: string;
         } & {
             /**
@@ -4483,10 +5802,14 @@ export interface components {
             status?: 422;
             /** @constant */
             code?: "AMOUNT_MISMATCH";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description what the order costs
+             */
             amount?: number;
+            /** @description the currency of the order */
             currency?: string;
-            /** @description when confirming a payment: to_return, returned or not_recorded */
+            /** @description when you confirm a payment (docs/reference/routes.md): `to_return`, `returned` or `not_recorded` */
             payment_state?: string;
         } & {
             /**
@@ -4503,8 +5826,9 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ORDER_NOT_CANCELLABLE";
+            /** @description the order's current status */
             order_status?: string;
-            /** @description the order that took its place */
+            /** @description the new order, if this one was replaced, partly cancelled or exchanged */
             replaced_by?: components["schemas"]["OrderId"];
         } & {
             /**
@@ -4521,8 +5845,9 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ORDER_NOT_REFUNDABLE";
+            /** @description the order's current status */
             order_status?: string;
-            /** @description the order that took its place */
+            /** @description the new order, if this one was replaced, partly cancelled or exchanged */
             replaced_by?: components["schemas"]["OrderId"];
         } & {
             /**
@@ -4541,16 +5866,20 @@ export interface components {
             code?: "REFUND_TOO_LARGE";
             /**
              * Format: int64
-             * @description units that the order has
+             * @description the units of that SKU that the order still has
              */
             quantity?: number;
             /**
              * Format: int64
-             * @description position in the request's lines, from 1
+             * @description the position of the first order line or offer at fault, counted from 1
              */
             line?: number;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description without `line`: the money that remains
+             */
             amount?: number;
+            /** @description the currency of the order */
             currency?: string;
         } & {
             /**
@@ -4567,8 +5896,12 @@ export interface components {
             status?: 422;
             /** @constant */
             code?: "TOTAL_BELOW_ZERO";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description what the order costs
+             */
             amount?: number;
+            /** @description the currency of the order */
             currency?: string;
         } & {
             /**
@@ -4585,8 +5918,9 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "EXTRAS_FINAL";
+            /** @description the order's current status */
             order_status?: string;
-            /** @description the order that took its place */
+            /** @description the new order, if this one was replaced, partly cancelled or exchanged */
             replaced_by?: components["schemas"]["OrderId"];
         } & {
             /**
@@ -4603,7 +5937,10 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "PAYMENT_PENDING";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description the time until which the order waits for the payment
+             */
             pay_by?: string;
         } & {
             /**
@@ -4620,8 +5957,9 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "ORDER_NOT_EXCHANGEABLE";
+            /** @description the order's current status */
             order_status?: string;
-            /** @description the order that took its place */
+            /** @description the new order, if this one was replaced, partly cancelled or exchanged */
             replaced_by?: components["schemas"]["OrderId"];
         } & {
             /**
@@ -4658,6 +5996,7 @@ export interface components {
              * @description the new price minus the present one
              */
             difference?: number;
+            /** @description the currency of the order */
             currency?: string;
         } & {
             /**
@@ -4676,7 +6015,7 @@ export interface components {
             code?: "INVALID_PARTS";
             /**
              * Format: int64
-             * @description position in the request's parts, from 1
+             * @description the position of the part at fault, counted from 1
              */
             part?: number;
         } & {
@@ -4709,7 +6048,10 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "LEASE_HELD";
-            /** Format: date-time */
+            /**
+             * Format: date-time
+             * @description when the lease expires
+             */
             expires_at?: string;
         } & {
             /**
@@ -4741,7 +6083,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "BACKLOG_FULL";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4758,8 +6103,12 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "CAPACITY";
+            /** @description the name of the limit (docs/reference/limits.md) */
             limit?: string;
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4776,7 +6125,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "LOW_SPACE";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4793,7 +6145,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "ON_HOLD";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4810,7 +6165,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "QUEUE_FULL";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4827,7 +6185,10 @@ export interface components {
             status?: 429;
             /** @constant */
             code?: "TOO_MANY_IN_FLIGHT";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4844,7 +6205,10 @@ export interface components {
             status?: 429;
             /** @constant */
             code?: "RATE_LIMITED";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4861,7 +6225,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "NO_LEADER";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4878,7 +6245,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "INDEX_NOT_REACHED";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4895,7 +6265,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "ARCHIVE_AWAY";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -4942,7 +6315,10 @@ export interface components {
             status?: 503;
             /** @constant */
             code?: "CLUSTER_REPLACED";
-            /** Format: int64 */
+            /**
+             * Format: int64
+             * @description the milliseconds to wait before a retry
+             */
             retry_after_ms?: number;
         } & {
             /**
@@ -5016,14 +6392,23 @@ export interface components {
         };
     };
     parameters: {
+        /** @description the SKU */
         sku: components["schemas"]["Id"];
+        /** @description the sale */
         sale: components["schemas"]["Id"];
+        /** @description the user */
         user: components["schemas"]["UserName"];
+        /** @description the order */
         order: components["schemas"]["OrderId"];
+        /** @description the name of the lease */
         name: components["schemas"]["Id"];
+        /** @description the idempotency key of the order request */
         key: string;
+        /** @description the payment's `payment_id` */
         payment: string;
+        /** @description the name of the file */
         file: string;
+        /** @description the problem type, such as `sold-out` */
         type: string;
         /** @description default: at least what this gateway has returned before, or else 503; local: the same if possible, otherwise stale data; strong: linearizable, from the leader */
         consistency: "local" | "strong";
@@ -5035,11 +6420,11 @@ export interface components {
         cursor: string;
         /** @description filter by sale */
         sale_id: components["schemas"]["Id"];
-        /** @description filter by user */
+        /** @description selects the user; users can name only themselves */
         user_id: components["schemas"]["UserName"];
         /** @description filter by reference; an unencoded + is read as a space if no order matches the value with the + */
         reference: components["schemas"]["Reference"];
-        /** @description filter by status */
+        /** @description filter by these comma-separated statuses */
         status: components["schemas"]["OrderStatus"][];
         /** @description list the participants of a finished draw who got no order and did not leave */
         outcome: "not_drawn";
@@ -5057,14 +6442,15 @@ export interface components {
         owner: components["schemas"]["Id"];
         /** @description the token that was granted */
         fencing_token: number;
+        /** @description selects the payments that you must refund */
         state: "to_return";
         /** @description identifies this request; a retry with the same key returns the original response */
         IdempotencyKey: string;
         /** @description identifies this request; a retry with the same key returns the original response */
         IdempotencyKeyOptional: string;
-        /** @description respond-async, wait=SECONDS */
+        /** @description `respond-async`, `wait=SECONDS` or both; see timeouts (docs/reference/http-api.md) */
         Prefer: string;
-        /** @description 1: the gateway may refuse a user's order without looking up the key. Such a refusal has retry_same_key. Omit the header when you resend a request that got no response */
+        /** @description `1` marks a first try (docs/reference/http-api.md), which the gateway may refuse without looking up the key. Omit it when you resend a request that got no response */
         FirstTry: string;
         /** @description the expected ETag, a comma-separated list, or *; changes caused by orders are ignored */
         IfMatch: string;
@@ -5072,32 +6458,36 @@ export interface components {
         IfExists: string;
         /** @description *: only if the resource does not exist */
         IfNoneMatch: string;
+        /** @description the event's ID, 1 to 128 visible characters; a retry uses the same ID */
         WebhookId: string;
+        /** @description Unix time in seconds, within five minutes of the current time */
         WebhookTimestamp: string;
+        /** @description `v1,` followed by the base64 HMAC-SHA256 of `{id}.{timestamp}.{raw body}` */
         WebhookSignature: string;
     };
     requestBodies: never;
     headers: {
+        /** @description your request's `X-Request-Id` (1 to 128 characters, as for idempotency keys), or a generated one */
         "X-Request-Id": string;
-        /** @description the log index that the response reflects */
+        /** @description the log index that the response reflects; without cluster state, the highest that this gateway has seen */
         "Holdfast-Log-Index": number;
         /** @description version of the resource, for If-Match and If-None-Match */
         ETag: string;
         /** @description the URL of the new resource */
         Location: string;
-        /** @description on a retry: the order's current status */
+        /** @description on a retried order: its current status, if a node supplies it promptly */
         "Holdfast-Order-Status": components["schemas"]["OrderStatus"];
         /** @description this is the stored response; nothing was executed again */
         "Idempotency-Replayed": "true";
-        /** @description rel="next": the next page (RFC 8288) */
+        /** @description the URL of the next page (RFC 8288) */
         Link: string;
-        /** @description with 429, 503 and 504: seconds to wait before a retry */
+        /** @description with 429, 503, 504 and refused first tries: the seconds to wait before a retry */
         "Retry-After": number;
         /** @description the remaining quota of a rate limit */
         RateLimit: string;
-        /** @description the limit that applies */
+        /** @description the rate limit (docs/reference/limits.md) that applies */
         "RateLimit-Policy": string;
-        /** @description with 401 */
+        /** @description with 401: the authentication scheme */
         "WWW-Authenticate": string;
         /** @description methods of the path, with 405 */
         Allow: string;
@@ -5119,11 +6509,11 @@ export interface operations {
                 cursor?: components["parameters"]["cursor"];
                 /** @description filter by sale */
                 sale_id?: components["parameters"]["sale_id"];
-                /** @description filter by user */
+                /** @description selects the user; users can name only themselves */
                 user_id?: components["parameters"]["user_id"];
                 /** @description filter by reference; an unencoded + is read as a space if no order matches the value with the + */
                 reference?: components["parameters"]["reference"];
-                /** @description filter by status */
+                /** @description filter by these comma-separated statuses */
                 status?: components["parameters"]["status"];
                 /** @description only orders created at or after this time */
                 from?: components["parameters"]["from"];
@@ -5136,7 +6526,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5157,9 +6547,9 @@ export interface operations {
             header: {
                 /** @description identifies this request; a retry with the same key returns the original response */
                 "Idempotency-Key": components["parameters"]["IdempotencyKey"];
-                /** @description respond-async, wait=SECONDS */
+                /** @description `respond-async`, `wait=SECONDS` or both; see timeouts (docs/reference/http-api.md) */
                 Prefer?: components["parameters"]["Prefer"];
-                /** @description 1: the gateway may refuse a user's order without looking up the key. Such a refusal has retry_same_key. Omit the header when you resend a request that got no response */
+                /** @description `1` marks a first try (docs/reference/http-api.md), which the gateway may refuse without looking up the key. Omit it when you resend a request that got no response */
                 "Holdfast-First-Try"?: components["parameters"]["FirstTry"];
             };
             path?: never;
@@ -5185,7 +6575,7 @@ export interface operations {
                     "application/json": components["schemas"]["OrderPlaced"];
                 };
             };
-            /** @description accepted: get the outcome from Location; or sold out, and the user entered the waiting line */
+            /** @description the order is asynchronous, and `Location` has its outcome; or the user entered the waiting line */
             202: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5211,13 +6601,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5254,6 +6645,7 @@ export interface operations {
                 "If-None-Match"?: components["parameters"]["IfNoneMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5264,7 +6656,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5301,6 +6693,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5312,7 +6705,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5334,18 +6727,19 @@ export interface operations {
                 consistency?: components["parameters"]["consistency"];
                 /** @description wait until the node has applied this log index; use it to read a write made through another gateway */
                 min_index?: components["parameters"]["min_index"];
-                /** @description filter by user */
+                /** @description selects the user; users can name only themselves */
                 user_id?: components["parameters"]["user_id"];
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5369,13 +6763,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5397,6 +6792,7 @@ export interface operations {
                 "Idempotency-Key"?: components["parameters"]["IdempotencyKeyOptional"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5408,7 +6804,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5437,13 +6833,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5463,6 +6860,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5509,14 +6907,16 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5538,14 +6938,16 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfExists"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5567,13 +6969,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5595,6 +6998,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5605,7 +7009,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5631,13 +7035,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description 16 hex digits and a line feed for each entry, ascending; Link leads to the next page */
+            /** @description 16 hex digits and a line feed for each entry, ascending; `Link` points to the next page */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5657,13 +7062,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description a stream of events `sale`, whose data is the sale */
+            /** @description a stream of `sale` events, whose data is the sale */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5690,13 +7096,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the idempotency key of the order request */
                 key: components["parameters"]["key"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5720,13 +7127,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5761,6 +7169,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -5772,7 +7181,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5797,13 +7206,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5831,13 +7241,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5860,6 +7271,7 @@ export interface operations {
                 "Idempotency-Key"?: components["parameters"]["IdempotencyKeyOptional"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5870,7 +7282,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description already eligible */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5882,7 +7294,7 @@ export interface operations {
                     "application/json": components["schemas"]["EligibilityGranted"];
                 };
             };
-            /** @description created */
+            /** @description granted */
             201: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5903,6 +7315,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -5931,8 +7344,11 @@ export interface operations {
         parameters: {
             query?: never;
             header: {
+                /** @description the event's ID, 1 to 128 visible characters; a retry uses the same ID */
                 "webhook-id": components["parameters"]["WebhookId"];
+                /** @description Unix time in seconds, within five minutes of the current time */
                 "webhook-timestamp": components["parameters"]["WebhookTimestamp"];
+                /** @description `v1,` followed by the base64 HMAC-SHA256 of `{id}.{timestamp}.{raw body}` */
                 "webhook-signature": components["parameters"]["WebhookSignature"];
             };
             path?: never;
@@ -5944,7 +7360,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description the event was recorded; the body has the outcome */
+            /** @description the event was recorded */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -5969,6 +7385,7 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description next_cursor of the previous page */
                 cursor?: components["parameters"]["cursor"];
+                /** @description selects the payments that you must refund */
                 state: components["parameters"]["state"];
             };
             header?: never;
@@ -5977,7 +7394,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6000,6 +7417,7 @@ export interface operations {
                 "Idempotency-Key"?: components["parameters"]["IdempotencyKeyOptional"];
             };
             path: {
+                /** @description the payment's `payment_id` */
                 payment: components["parameters"]["payment"];
             };
             cookie?: never;
@@ -6010,7 +7428,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6062,6 +7480,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -6072,7 +7491,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6097,6 +7516,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -6141,7 +7561,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6165,7 +7585,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6189,14 +7609,16 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6220,14 +7642,16 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfExists"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6258,7 +7682,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6283,13 +7707,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6326,6 +7751,7 @@ export interface operations {
                 "If-None-Match"?: components["parameters"]["IfNoneMatch"];
             };
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
@@ -6336,7 +7762,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6379,13 +7805,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6414,13 +7841,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6449,13 +7877,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6488,7 +7917,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6545,13 +7974,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the name of the lease */
                 name: components["parameters"]["name"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6580,13 +8010,14 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfExists"];
             };
             path: {
+                /** @description the name of the lease */
                 name: components["parameters"]["name"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6609,6 +8040,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfExists"];
             };
             path: {
+                /** @description the name of the lease */
                 name: components["parameters"]["name"];
             };
             cookie?: never;
@@ -6619,7 +8051,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6639,13 +8071,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6677,7 +8110,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6705,13 +8138,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the name of the file */
                 file: components["parameters"]["file"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6741,13 +8175,14 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the problem type, such as `sold-out` */
                 type: components["parameters"]["type"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6782,7 +8217,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6807,7 +8242,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6829,7 +8264,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6851,7 +8286,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -6884,6 +8319,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
@@ -6920,6 +8356,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
@@ -6956,6 +8393,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
@@ -6996,7 +8434,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7027,7 +8465,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7050,6 +8488,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -7060,7 +8499,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7086,6 +8525,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -7096,7 +8536,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7122,6 +8562,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -7132,7 +8573,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7156,6 +8597,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -7166,7 +8608,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7188,6 +8630,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
             };
             cookie?: never;
@@ -7198,7 +8641,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7221,7 +8664,9 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
@@ -7232,7 +8677,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7255,14 +8700,16 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7283,7 +8730,9 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the sale */
                 sale: components["parameters"]["sale"];
+                /** @description the SKU */
                 sku: components["parameters"]["sku"];
             };
             cookie?: never;
@@ -7295,7 +8744,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7315,6 +8764,7 @@ export interface operations {
             query?: never;
             header?: never;
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -7325,7 +8775,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7349,6 +8799,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -7359,7 +8810,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7384,6 +8835,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -7394,7 +8846,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7419,6 +8871,7 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfMatch"];
             };
             path: {
+                /** @description the order */
                 order: components["parameters"]["order"];
             };
             cookie?: never;
@@ -7463,7 +8916,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7488,13 +8941,14 @@ export interface operations {
             };
             header?: never;
             path: {
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7520,6 +8974,7 @@ export interface operations {
                 "If-None-Match"?: components["parameters"]["IfNoneMatch"];
             };
             path: {
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
@@ -7530,7 +8985,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7567,13 +9022,14 @@ export interface operations {
                 "If-Match"?: components["parameters"]["IfExists"];
             };
             path: {
+                /** @description the user */
                 user: components["parameters"]["user"];
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success, without a body */
             204: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7595,7 +9051,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7618,7 +9074,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7641,7 +9097,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7689,7 +9145,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7721,7 +9177,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description done */
+            /** @description success */
             200: {
                 headers: {
                     "X-Request-Id": components["headers"]["X-Request-Id"];
@@ -7738,8 +9194,11 @@ export interface operations {
         parameters: {
             query?: never;
             header: {
+                /** @description the event's ID, 1 to 128 visible characters; a retry uses the same ID */
                 "webhook-id": components["parameters"]["WebhookId"];
+                /** @description Unix time in seconds, within five minutes of the current time */
                 "webhook-timestamp": components["parameters"]["WebhookTimestamp"];
+                /** @description `v1,` followed by the base64 HMAC-SHA256 of `{id}.{timestamp}.{raw body}` */
                 "webhook-signature": components["parameters"]["WebhookSignature"];
             };
             path?: never;

@@ -1,0 +1,698 @@
+"""What users need to know about each route beyond its fields, in the order of docs/reference/routes.md.
+
+The keys are the names in routes.py. The texts are Markdown, and their links are relative to docs/reference.
+"""
+from typing import NamedTuple
+
+
+class Doc(NamedTuple):
+    about: str = ""  # Also the operation's description in openapi.json.
+    problems: str = ""  # The route's own codes, in the order in which they are checked.
+    example: str = ""  # A test runs the curl commands.
+
+
+SALE_CHANGE_PROBLEMS = "those of [replacing a sale](routes.md#create-or-replace-a-sale), except VERSION_REQUIRED"
+
+ORDERS = {
+    "placeOrder": Doc(
+        """
+        Reserves units for a buyer until the payment deadline. The [ordering guide](../guides/ordering.md) has an example.
+
+        An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait`. It can still be
+        cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
+
+        The response header `Holdfast-Stock` has `available/reserved/sold` of the first order line's SKU right after the
+        request, for independent checks. With `SOLD_OUT` it describes the SKU that has too few units, and on a retry the current
+        stock. Payments and stock adjustments have this header too.
+
+        #### Price protection
+
+        A new order uses the sale's current prices, which can be higher than those the buyer saw. To prevent this, send the
+        highest acceptable total in minor units, for example `"amount_max": 79900`. If the order would cost more, the response
+        is 409 `PRICE_CHANGED` with the new `amount`, and nothing is reserved. If it costs less, the buyer pays less.
+
+        The [sale page](../guides/sale-page.md) sends the price shown on its button. `holdfastctl order place` has no such
+        option and prints the cost instead.
+
+        **An entry in a waiting line or draw does not lock in a price.** `amount_max` is checked only when the request is sent,
+        even with `"if_sold_out": "line"`. When the entry becomes an order, it gets the prices of that moment. The buyer sees
+        them before paying and can cancel.
+        """,
+        problems="those of the [checks for a new order](problems.md#checks-for-a-new-order), such as SALE_NOT_OPEN, "
+                 "ORDER_LIMIT_REACHED and SOLD_OUT"),
+    "placeOrders": Doc(
+        """
+        If your shop queues orders itself, a batch is much cheaper than one request per order.
+
+        A refused order does not affect the others. If the body itself is invalid, the response is 400 and no order is placed.
+        If no response arrives, or some items have the status 503 or 504, resend the whole batch. A batch counts as one request
+        for [rate limits](limits.md#rate-limits).
+        """,
+        example=r"""
+        ```
+        POST /v1/orders/batch
+        {"orders": [{"key": "cart-1", "user_id": "alice", "sale_id": "launch", "lines": [{"sku": "A", "quantity": 1}]},
+                    {"key": "cart-2", "user_id": "bob", "sale_id": "launch", "lines": [{"sku": "A", "quantity": 2}]}]}
+        ```
+        """),
+    "getOrderRequest": Doc(
+        """
+        Returns the outcome of an [asynchronous order](http-api.md#timeouts-and-asynchronous-orders) to the caller that sent it.
+
+        `status` is the order's current status, while the other fields show the order as it was placed. `status`, `user_id` and
+        `goods_amount` are omitted if no node supplies them promptly.
+
+        - A 404 response means that no order has been placed with this key yet. Your order may still be in transit, so resend it
+          with the same key and never with a new one.
+        - After `not_placed`, or a refusal that [is not stored](http-api.md#which-responses-are-stored), you can resend the same
+          request to any gateway. If it succeeds, `state` becomes `placed`.
+        - If the key was already used for a different request, `state` is `refused` with `IDEMPOTENCY_KEY_REUSED`, or the order
+          returns that 422 immediately instead of 202. To learn the outcome of the earlier request, send that request again.
+
+        You can query any gateway, but only the one that accepted the order knows that it is pending. The others return 404 for
+        a pending order, unless you pass the `until` value of the 202 response as `?until=`.
+        """,
+        problems="NOT_FOUND"),
+    "getOrder": Doc(
+        """
+        Returns an order of any age. Some time after a sale ends, the nodes remove its orders from memory and read them from
+        PostgreSQL instead. The response body is the same.
+
+        While PostgreSQL is unavailable, reading or changing such an order returns 503
+        [`ARCHIVE_AWAY`](problems.md#archive-away), and so does an unknown order ID that could belong to one. Orders of current
+        sales are not affected.
+        """,
+        problems="ARCHIVE_AWAY, NOT_FOUND, FORBIDDEN (another user's order)"),
+    "listOrders": Doc(
+        """
+        Lists all orders, newest first. A [cluster without PostgreSQL](../operations/postgresql.md#a-cluster-without-postgresql)
+        lists only the orders that it still has in memory.
+
+        A cursor stays valid while orders are placed and changed. With `status`, `from` or `to`, each page examines a limited
+        number of orders, so some pages are empty if matches are rare.
+
+        The time filters apply to the creation time. To find orders that were paid or refunded in a period, query `changed_at`
+        in the [`orders` table](sql-columns.md#orders) or consume the [events](../guides/events.md).
+
+        While PostgreSQL or one of [several PostgreSQL servers](../operations/shards.md) is unavailable, two kinds of list
+        remain complete:
+
+        - a list with the `sale_id` of a current sale
+        - any list in a cluster that has not yet removed an order from memory, which happens a day after the first sale at the
+          earliest
+
+        Other lists return the orders in memory first and then 503 `ARCHIVE_AWAY`. Continue with the same cursor when PostgreSQL
+        is back. A page without `next_cursor` is always the end of a complete list.
+        """,
+        problems="ARCHIVE_AWAY",
+        example=r"""
+        ```sh
+        curl -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" \
+             "$HOLDFAST_URL/v1/orders?sale_id=launch&status=paid&from=2026-01-01T00:00:00Z"
+        curl -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" "$HOLDFAST_URL/v1/orders?reference=R-4711"
+        curl -G -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" \
+             "$HOLDFAST_URL/v1/orders" --data-urlencode 'reference=R-4711 Müller/1'
+        ```
+        """),
+    "patchOrder": Doc(
+        """
+        Changes the reference, note or extras of an order, or closes it to exchanges. Send at least one field.
+
+        #### Order references
+
+        Users cannot set `reference`. A back end can send it with an order or a replacement, or set it later in any order
+        status. The reference appears in responses, events and PostgreSQL. It need not be unique. A replacement order inherits
+        the reference unless the request sets a new one.
+
+        #### Order notes
+
+        Buyers and back ends can send `note` with the order, and a back end can change it later.
+
+        - The buyer can read the note through the API, but the sale page does not show it. It also appears in events and
+          PostgreSQL.
+        - Leading and trailing spaces, line breaks and invisible characters are removed. Line breaks and invisible characters
+          inside the note are refused.
+        - A replacement order inherits the note unless the request sets a new one. To remove it, `PATCH` the new order.
+        - An order that goes through the waiting line has no note.
+
+        #### Extras
+
+        Extras need data format 5, and [their guide](../guides/totals.md) has examples. A back end sends `extras` with the
+        order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
+        Users and `manager` keys cannot set extras. A [payment event](../guides/payments.md#report-a-payment) can also carry
+        them. From data format 6 on, `extras_version` is the version in which a `PATCH` last changed their amounts, and a
+        payment with an older [`order_version`](../guides/totals.md#reject-an-outdated-checkout) does not replace them.
+
+        The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
+        [checkout](../guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. Unlike
+        the other fields, it is made anew for a retry with the same key, and it is omitted if no node supplies the order
+        promptly.
+        """,
+        problems="NOT_FOUND, EXTRAS_FINAL, TOTAL_BELOW_ZERO, ORDER_NOT_EXCHANGEABLE, BACKLOG_FULL",
+        example=r"""
+        ```sh
+        curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" -H 'Content-Type: application/json' \
+             -d '{"reference": "R-4711"}' "$HOLDFAST_URL/v1/orders/00000G0008041"
+        curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" -H 'Content-Type: application/json' \
+             -d '{"note": "leave it with the neighbours"}' "$HOLDFAST_URL/v1/orders/00000G0008041"
+        ```
+        """),
+    "cancelOrder": Doc(
+        """
+        To cancel only some units, send them as `lines`. The remaining units become a new order, as in a
+        [replacement](routes.md#replace-an-unpaid-order). They keep their prices and `pay_by`, even if the sale has changed or
+        ended. If you omit `lines`, or no units remain, the whole order is cancelled.
+        """,
+        problems="NOT_FOUND (order), FORBIDDEN (another user's order), ORDER_NOT_CANCELLABLE, PAYMENT_PENDING (for users, or "
+                 "with `lines`); with `lines` then NOT_FOUND (SKU not in the order), CANCEL_TOO_LARGE, BACKLOG_FULL, "
+                 "CAPACITY (`orders_max`)"),
+    "replaceOrder": Doc(
+        """
+        You can change an unpaid order without losing its units. holdfast atomically cancels the order and creates a new one
+        with a new ID.
+
+        - The units of the old order count as free, both in stock and in the user's limits.
+        - Prices, checks and `pay_by` are those of a new order. With a user token, however, the old `pay_by` is kept, so that a
+          buyer cannot hold units indefinitely.
+        - If the new order is refused, the old order is unchanged.
+
+        Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
+        refunded. The fields `replaced_by` on the old order and `replaces` on the new one link the two in responses, events and
+        PostgreSQL. The new order keeps the [extras](routes.md#extras), except for the discounts if its order lines cost another
+        amount. A price limit in the request applies to the order lines alone.
+
+        While [a payment is under way](../guides/payments.md#payments-that-take-days), the order has `"payment_pending": true`
+        and a replacement or partial cancellation returns [`PAYMENT_PENDING`](problems.md#payment-pending).
+        """,
+        problems="NOT_FOUND (order), FORBIDDEN (another user's order), ORDER_NOT_CANCELLABLE, PAYMENT_PENDING, then the "
+                 "[checks for a new order](problems.md#checks-for-a-new-order) from step 3"),
+    "extendOrder": Doc(
+        """
+        Postpones the deadline of an unpaid order, even after its sale has ended. The order keeps its units until the new
+        deadline.
+
+        The new deadline cannot be earlier than the current one or more than a year in the future. An expired order has already
+        released its units, so the request is refused with [`ORDER_NOT_EXTENDABLE`](problems.md#order-not-extendable).
+        """,
+        problems="IDEMPOTENCY_KEY_MISSING (with `extend_ms`), NOT_FOUND (order), ORDER_NOT_EXTENDABLE, BACKLOG_FULL",
+        example=r"""
+        ```sh
+        curl -X POST -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Idempotency-Key: call-0815' \
+             -H 'Content-Type: application/json' -d '{"extend_ms": 1800000}' \
+             "$HOLDFAST_ADMIN_URL/v1/orders/00000G0008041/extend"
+        ```
+        """),
+    "exchangeOrder": Doc(
+        """
+        Atomically moves a paid or unpaid order to other units of the same sale, to another user, or both. It also works after
+        the sale has ended, and needs data format 5. Read [the guide](../guides/exchanges.md) before you exchange goods that
+        have been shipped.
+
+        A user can send only `lines` of the same price, and only until the sale's `buyer_exchange_until`.
+
+        A user cannot exchange an order that has `"exchanges_closed": true`. A `shop`, `support` or `admin` key
+        [sets this field](../guides/exchanges.md#close-an-order-before-you-ship-it) to `true` or `false` with
+        `PATCH /v1/orders/{order}`, which needs data format 6. Responses omit it while it is false.
+        """,
+        problems="NOT_FOUND (order); for users FORBIDDEN, EXCHANGE_NOT_ALLOWED and SALE_PAUSED; PAYMENT_PENDING, "
+                 "ORDER_NOT_EXCHANGEABLE (status, no units), NOT_FOUND (SKU), ORDER_NOT_EXCHANGEABLE (no change), DENYLISTED "
+                 "(a user who asks, or the new owner), QUANTITY_LIMIT, ORDER_LIMIT_REACHED, SOLD_OUT, PRICE_DIFFERS, "
+                 "BACKLOG_FULL, CAPACITY"),
+    "refundOrder": Doc(
+        """
+        Records a refund. holdfast does not move money: pay the returned `refunded_now` back through your payment platform,
+        unless the [checkout service](../guides/checkout-service.md) does.
+
+        A partial refund requires an `Idempotency-Key`. Without `lines` and `amount`, everything that remains of the order is
+        refunded. From [data format](../operations/upgrade.md#raise-the-data-format) 6 on, you can send both: these units are
+        then refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or to restock a unit whose
+        money the payment platform has already returned. An order with a kept fee stays `paid` without units. A later refund of
+        the last unit without `amount` returns all remaining money, including kept fees.
+
+        - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
+          with `REFUND_TOO_LARGE`.
+        - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
+          `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
+        - In format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote units
+          off, as a full refund at the payment platform does. The named units go back on sale, each at most once, and
+          `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
+          The events show three steps without money: all these units count as sold again, the named ones are restocked, and the
+          others are written off again. The last event is a further `order.refunded`, whose `refunded_now` is 0.
+        - An order in the status `refund_due` can only be refunded in full, and its refund does not change stock. `refunded_now`
+          excludes money that was already [refunded on the payment platform](../guides/refunds.md#refunds-at-the-platform).
+        """,
+        problems="IDEMPOTENCY_KEY_MISSING (partial refund), NOT_FOUND (order), ORDER_NOT_REFUNDABLE, NOT_FOUND (SKU "
+                 "not in the order), REFUND_TOO_LARGE, BACKLOG_FULL",
+        example=r"""
+        ```sh
+        curl -X POST -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Idempotency-Key: return-4711' \
+             -H 'Content-Type: application/json' -d '{"lines": [{"sku": "phone-x", "quantity": 1}], "restock": true}' \
+             "$HOLDFAST_ADMIN_URL/v1/orders/00000G0008041/refund"
+        ```
+        """),
+}
+
+PAYMENTS = {
+    "applyPayment": Doc(
+        """
+        The payment platform signs this request according to [Standard Webhooks](https://www.standardwebhooks.com), and sends no
+        token. The [payments guide](../guides/payments.md) explains the outcomes. The function `report` in
+        `examples/payments/payment_adapter.py` signs and sends an event.
+
+        The file `--payment-secret-file` holds one secret per line, and the gateway accepts a signature made with any of them. A
+        secret has the form `whsec_…`. Decode the base64 text after the prefix to get the HMAC key.
+
+        To rotate a secret, add the new line and reload all gateways. Then make the sender sign with the new secret, remove the
+        old line and reload again.
+
+        The cluster checks an event in the following order. A check with the status 503 fails the request. The others give a 200
+        response with an `outcome`.
+
+        - `payment.succeeded`: `ARCHIVE_AWAY`, `BACKLOG_FULL` (only late or rejected payments), `CAPACITY`
+          (`payments_to_return`), `NOT_FOUND` (order), `ORDER_NOT_PAYABLE`, `AMOUNT_MISMATCH`.
+        - `payment.pending` and `payment.failed`: ignored as `NO_PAYMENT` (no such order, or no `pending_payment_timeout_ms`),
+          `ORDER_NOT_PAYABLE`, `BACKLOG_FULL`.
+        - `payment.refunded`: `ARCHIVE_AWAY` (the paid order), `NOT_FOUND` (payment), `AMOUNT_MISMATCH` (other currency),
+          `BACKLOG_FULL`.
+        """,
+        problems="INVALID_SIGNATURE, STALE_TIMESTAMP, ARCHIVE_AWAY, BACKLOG_FULL, CAPACITY"),
+    "payOrder": Doc(
+        """
+        A [shop system](../guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If
+        a problem has the `payment_state` `to_return`, you must refund the money.
+        """,
+        problems="ARCHIVE_AWAY, BACKLOG_FULL (only late or rejected payments), CAPACITY (`payments_to_return`), NOT_FOUND "
+                 "(order), ORDER_NOT_PAYABLE, AMOUNT_MISMATCH"),
+    "getOrderPayments": Doc(problems="ARCHIVE_AWAY, NOT_FOUND"),
+    "listPayments": Doc("""
+        Lists the [payments that you must refund](../guides/payments.md#payments-to-refund). Without `consistency` or
+        `min_index`, the leader responds, because a stale list could make you refund a payment twice.
+        """),
+    "paymentReturned": Doc(
+        "Records that you have refunded one of the payments to refund.",
+        problems="NOT_FOUND (no such payment to refund), ARCHIVE_AWAY (its order), BACKLOG_FULL"),
+}
+
+SALES = {
+    "putSale": Doc(
+        """
+        This request requires a [precondition header](http-api.md#conditional-requests).
+
+        `pending_payment_timeout_ms`, `line_hold_ms` and `buyer_exchange_until` need data format 5, and `free_orders_wait` needs
+        format 6. Responses omit them while they are not set.
+
+        With `eligibility_required`, only [eligible users](routes.md#grant-eligibility-to-a-user) can order. `draws_at` is
+        required for a draw, is not allowed otherwise, and must be before `closes_at`.
+
+        Check the unit of `payment_timeout_ms`, because very short values are accepted. With 900 instead of 900000 nobody can
+        pay in time, and `strikes_max` then puts your buyers on the denylist.
+
+        Stock belongs to the SKU, so all sales that offer a SKU share its units. To set units aside for one sale, give them
+        their own SKU.
+
+        #### Drafts and hidden figures
+
+        A sale with `"draft": true` is visible only to callers with an API key. Other callers get 404 and cannot obtain
+        eligibility, and nobody can order. To publish the sale, `PATCH` it with `{"draft": false}`. It then opens at `opens_at`.
+
+        By default, the public sees the title of each offered SKU and the numbers of units and orders. With
+        `"figures_hidden": true`, callers without an API key still see `phase`, the prices and the `sold_out` flags of the sale
+        and its offers. They do not see:
+
+        - `available`, `reserved`, `sold`, the `orders_…` counters and `eligibilities_granted`
+        - the `Holdfast-Stock` header and the `available` field of `SOLD_OUT` in responses to their orders
+        """,
+        problems="VERSION_REQUIRED, NOT_FOUND (the sale, if a version was expected; the SKU of the offer at position "
+                 "`line`), STALE_VERSION, SALE_CLOSED (closed, or `closes_at` not in the future), LINE_CLOSED, CAPACITY "
+                 "(`sales_max`), SALE_IN_USE, BACKLOG_FULL"),
+    "getSale": Doc(
+        """
+        Before `opens_at`, `phase` is `scheduled`. In a sale with an eligibility window, it changes to `eligibility` during the
+        window and to `waiting` after it. From `opens_at` it is `open`, and at the end `closed`. A sale can be `paused` at any
+        time before it closes.
+
+        The `orders_…` counters start when the sale is created or its rehearsal is cleared. One order can be in several of them.
+        `orders_replaced` and `orders_exchanged` count from data format 6 on, and are omitted while they are 0. Subtract them to
+        count each purchase once, as the dashboard, `holdfastctl top` and the tables of `holdfastctl sale` do.
+
+        #### Caching
+
+        The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). With
+        `?consistency=strong` it cannot be cached. Before you put a cache in front of the gateway, read the
+        [rules for a CDN](../guides/sale-page.md#serve-the-page-through-a-cdn): the paths below a sale are private. The header
+        `Holdfast-Time` is the cluster time at which the response was created.
+
+        When a sale is requested 20 times in half a second, the gateway starts to serve it from its own cache. It refreshes this
+        copy ten times per second and compresses it for clients that accept gzip. No client gets a copy older than what it has
+        already seen. Requests with an API key or a query always go to a node.
+
+        Callers without an API key also get this copy in the `sale` of `/me`. It can be about 100 ms older than what another
+        caller has seen, or up to a second if the nodes are slow. The stock figures that two users get one after the other can
+        therefore go back by that much. A user's own reads and orders are always included.
+        """,
+        problems="NOT_FOUND"),
+    "listSales": Doc(),
+    "patchSale": Doc(
+        """
+        The media type is `application/merge-patch+json` or `application/json`.
+
+        The gateway applies the patch to the latest version, so concurrent changes to different fields are all kept. With
+        `If-Match`, it changes only that version and otherwise returns 412. A patch is safe to retry without an idempotency key.
+        If it changes nothing, the response is 200 with the unchanged version.
+
+        You can change prices and remove offers while a sale has orders. Existing orders keep their units, prices, currency and
+        deadline. A late payment for a SKU that is no longer offered gets no oversell allowance.
+        """,
+        problems=SALE_CHANGE_PROBLEMS,
+        example=r"""
+        ```sh
+        curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Content-Type: application/merge-patch+json' \
+            -d '{"payment_timeout_ms": 600000, "units_per_user_max": null}' "$HOLDFAST_ADMIN_URL/v1/sales/launch"
+        ```
+        """),
+    "putOffer": Doc("The body can omit `sku`, because the path has it.", problems=SALE_CHANGE_PROBLEMS),
+    "patchOffer": Doc(
+        problems=SALE_CHANGE_PROBLEMS,
+        example=r"""
+        ```sh
+        curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Content-Type: application/merge-patch+json' \
+            -d '{"unit_price": 69900}' "$HOLDFAST_ADMIN_URL/v1/sales/launch/offers/phone-x"
+        ```
+        """),
+    "removeOffer": Doc("The last offer of a sale cannot be removed.", problems=SALE_CHANGE_PROBLEMS),
+    "pauseSale": Doc(
+        "A paused sale accepts no new orders and grants no new eligibility, in any phase.",
+        problems="NOT_FOUND, STALE_VERSION, SALE_CLOSED"),
+    "resumeSale": Doc(problems="NOT_FOUND, STALE_VERSION, SALE_CLOSED"),
+    "closeSale": Doc(
+        "When a sale closes, its unpaid orders keep their units and can be paid until their `pay_by`.",
+        problems="NOT_FOUND, STALE_VERSION"),
+    "reopenSale": Doc(
+        """
+        To continue a sale that ended at `closes_at`, `PATCH` a later `closes_at`. To continue a sale that someone closed, send
+        `POST /v1/sales/{sale}/reopen`, optionally with `{"closes_at": "…"}`. Users keep their eligibility, and their earlier
+        orders still count against their limits.
+
+        Both are possible until `closes_at` plus the retention time (24 hours by default). After that the cluster discards the
+        sale's per-user data, and the response is `SALE_CLOSED`.
+        """,
+        problems=SALE_CHANGE_PROBLEMS),
+    "clearSale": Doc(
+        """
+        A sale with `"rehearsal": true` is a test run. It uses real SKUs, limits and payments, and differs from a real sale as
+        follows:
+
+        - `GET /v1/sales` hides it from callers without an API key. `GET /v1/sales/{sale}` still returns it, so you can test
+          your pages.
+        - Its orders, and all events about its orders and eligibilities, have `"rehearsal": true`. **Programs that ship goods
+          must check this field.**
+        - You can undo it with `POST /v1/sales/{sale}/clear` or `holdfastctl sale clear SALE`.
+
+        Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities and strikes.
+        From data format 6 on, it also restocks the units that their refunds and exchanges wrote off, except those that were
+        `missing` then. Clear a rehearsal before you count or adjust its stock, or these units are added twice. As with any
+        refund, you must pay back money that was really paid.
+
+        Clearing also frees the idempotency keys of the sale's orders, refusals and order changes, so you can rehearse with the
+        keys that you will use later. For the same reason, stop any program that still retries a rehearsal request before you
+        resume the sale. **Payment IDs are not freed**, because the payment platform may report them again.
+
+        After clearing, you can rehearse again or turn the sale into the real one: `PATCH` it with `{"rehearsal": false}` and
+        resume it. `rehearsal` cannot change while the sale has orders or eligibilities (`SALE_IN_USE`), and a real sale cannot
+        be cleared (`NOT_A_REHEARSAL`).
+
+        Clear a rehearsal within the retention time after it ends (24 hours by default). After that you must cancel and refund
+        its orders individually.
+        """,
+        problems="NOT_FOUND, NOT_A_REHEARSAL, SALE_CLOSED (the retention time has passed), BACKLOG_FULL"),
+    "listSaleChanges": Doc(
+        """
+        Lists every change to a sale, newest first. Items from the same request have the same `version`. The history is stored
+        permanently in PostgreSQL.
+        """,
+        problems="NOT_FOUND, ARCHIVE_AWAY (also in a cluster without PostgreSQL)"),
+    "listenToSale": Doc(
+        """
+        Streams the public view of a sale as
+        [server-sent events](https://html.spec.whatwg.org/multipage/server-sent-events.html). It sends a `sale` event when you
+        connect and after each change. Changes to the phase, the definition and `sold_out` arrive within half a second. Changes
+        to the figures arrive at most once per second.
+
+        The stream is intended for programs. The buyers' pages of a large sale should poll instead, because browsers allow only
+        a few connections to one host.
+
+        - A client that reads too slowly skips to the newest event.
+        - When you reconnect, send the last `id` as `Last-Event-ID`, as browsers do. The sale is then sent only if it has
+          changed.
+        - When a gateway stops, its streams end, and clients reconnect to another gateway.
+        - If the gateway has [no room for another stream](limits.md#fair-sharing-between-clients), it returns 200 with the
+          reason in a comment and a delay in `retry`, and ends the stream. It uses 200 because an `EventSource` does not
+          reconnect after any other status.
+        """,
+        problems="NOT_FOUND",
+        example=r"""
+        ```js
+        new EventSource("/v1/sales/launch/events").addEventListener("sale", e => show(JSON.parse(e.data)))
+        ```
+        """),
+}
+
+BUYERS = {
+    "getBuyer": Doc(
+        """
+        Returns everything that a buyer's page needs in one response. Send the user's token, or an API key and `?user_id=`.
+
+        If the buyer has several orders, `order` is the most relevant one. The precedence is an unpaid order, a paid order, an
+        order that is due a refund, and then the newest order. It is returned even long after the sale.
+
+        After an exchange, `order` is the new order: its `amount` is 0, and `paid_with` names the order that has the payment. If
+        `order` has `replaced_by` and is not due a refund, it was handed over to another user. Its `status` may still be `paid`,
+        but `state` is that of a buyer without an order. The response does not name the other user.
+
+        While `order.payment_pending` is true, `state` stays `pending` or `turn`, and `until` is the extended deadline. Do not
+        offer to pay or cancel.
+
+        After a missed deadline, the state is `expired` for five minutes, or for the rest of the sale if the order came from the
+        waiting line. This does not apply while the buyer is in the waiting line.
+
+        The gateway chooses `next_ms` so that pages stay current without all polling at the same moment. It is minutes when the
+        sale is far off and seconds while the sale runs, and it grows with the number of polling pages.
+
+        A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
+        [`?min_index=`](http-api.md#read-consistency). The figures in `sale` include the `order` in the same response and
+        everything up to the response's `Holdfast-Log-Index`.
+
+        `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The replaced order that
+        it refers to may have belonged to another user, such as a guest who has since signed in.
+        """,
+        problems="NOT_FOUND"),
+    "grantEligibility": Doc(
+        """
+        In a sale with `eligibility_required`, only users with eligibility can order. A back end sends `user_id`, and a user
+        sends no body. The sale's `eligibility_granted_by` controls who can make this request. A sale omits that field while it
+        is `"users"` by default.
+
+        A sale without an eligibility window grants eligibility at any time before it closes. The shop can also grant it while
+        the sale is a draft and before `eligibility_opens_at`. A revoked eligibility no longer counts against the limit and can
+        be granted to another user.
+
+        #### Early access for members
+
+        A sale with `open_to_all_at` first sells only to the users whom the shop has invited. From that time on, it sells the
+        remaining units to everyone. Limits and the denylist apply to all users. Users who request eligibility themselves get
+        403 `NOT_ELIGIBLE`, and the sale page tells them when they can buy.
+
+        - To sell first to users who registered themselves, add `"eligibility_granted_by": "users"`.
+        - To sell to invited users only, set `"eligibility_required": true`, `"eligibility_granted_by": "shop"`, and no
+          `open_to_all_at` (or one after `closes_at`).
+
+        Removing `open_to_all_at` from a sale leaves it open to invited users only. To open it to everyone immediately, also
+        send `"eligibility_required": false`.
+
+        #### Eligibility that expires
+
+        To pass unused eligibility on to another user, grant it with a deadline: `{"user_id": "ann", "use_by": "…"}`. After
+        `use_by`, the user cannot order. Granting it again with another `use_by` moves the deadline.
+
+        If the user has no paid or payable order at the deadline, holdfast revokes the eligibility and emits
+        `eligibility.revoked` with `"lapsed": true`. It then no longer counts against `eligibility_limit`. When thousands expire
+        at the same time, they are revoked as fast as PostgreSQL accepts the events, and nobody can use them in the meantime.
+        """,
+        problems="INVALID_REQUEST (`use_by` not in the future), NOT_FOUND (sale; for users also a draft), NOT_ELIGIBLE (only "
+                 "the shop grants), CLAIM_REQUIRED, SALE_CLOSED, ELIGIBILITY_CLOSED, SALE_PAUSED, SALE_NOT_OPEN (only for "
+                 "users), DENYLISTED, ELIGIBILITY_EXHAUSTED, BACKLOG_FULL, CAPACITY (`users_max`, `eligibilities_max`)"),
+    "grantEligibilities": Doc("Each user gets the outcome of a [single grant](routes.md#grant-eligibility-to-a-user)."),
+    "getEligibility": Doc(problems="NOT_FOUND"),
+    "listEligibilities": Doc("For an unknown sale, the list is empty."),
+    "revokeEligibility": Doc(problems="NOT_FOUND (sale, eligibility), BACKLOG_FULL"),
+}
+
+ENTRIES = {
+    "enterLine": Doc(
+        "The [guide](../guides/waiting-line.md) explains how entries become orders.",
+        problems="NOT_FOUND (sale or draft, SKU), IN_LINE, CLAIM_REQUIRED, SALE_CLOSED, SALE_PAUSED, SALE_NOT_OPEN (only "
+                 "with `first_come`), LINE_CLOSED, SKU_HAS_PARTS (only in data format 5), DENYLISTED, QUANTITY_LIMIT, "
+                 "NOT_ELIGIBLE, ORDER_LIMIT_REACHED, CAPACITY (`users_max`, `eligibilities_max`)"),
+    "getEntry": Doc(problems="NOT_FOUND"),
+    "listEntries": Doc(
+        "Lists the waiting users by rank or, with `outcome`, those whom a draw gave no order.",
+        problems="with `outcome`, NOT_FOUND and NOT_DRAWN"),
+    "leaveLine": Doc(problems="NOT_FOUND (sale; entry; order, if the entry has become one)"),
+    "getDraw": Doc(problems="NOT_FOUND"),
+    "getDrawEntries": Doc(problems="NOT_FOUND, NOT_DRAWN"),
+    "makeDraw": Doc(
+        "Ranks the sealed entries by the public value. A draw is made only once.",
+        problems="NOT_FOUND (sale; draw, if the sale has none), DRAWN, NOT_DRAWN"),
+}
+
+STOCK = {
+    "putSku": Doc(
+        """
+        This request requires a [precondition header](http-api.md#conditional-requests).
+
+        `parts` lists the SKUs that one unit is made of, such as
+        `[{"sku": "cup", "quantity": 1}, {"sku": "saucer", "quantity": 2}]`. The parts are fixed when the SKU is created, cannot
+        have parts themselves, and need data format 5. Such a SKU has no stock of its own: its figures are what the scarcest
+        part allows, and its offers have `"has_parts": true`. Leave it out when you add up stock.
+        """,
+        problems="VERSION_REQUIRED, NOT_FOUND (a version was expected), STALE_VERSION, INVALID_PARTS, SKU_HAS_PARTS "
+                 "(`low_units`), CAPACITY (`skus_max`)"),
+    "getSku": Doc(problems="NOT_FOUND"),
+    "listSkus": Doc(),
+    "adjustStock": Doc(problems="NOT_FOUND, SKU_HAS_PARTS, INSUFFICIENT_STOCK, BACKLOG_FULL"),
+    "countStock": Doc(
+        """
+        To count a shelf while a sale is running, get the SKU, count the units, and send the count with the SKU's ETag in
+        `If-Match`. The request is refused if someone has changed the SKU's stock or definition in the meantime. Orders,
+        payments and cancellations do not count as such changes. The same applies to adjustments and write-offs.
+
+        Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
+        replace the `Idempotency-Key`: a retry with the same key returns the original response.
+
+        After a restore, a count [treats the units of lost orders as sold](../guides/warehouse.md#counting-after-a-restore), and
+        its response has their number in `held_back`. A restored cluster responds to a count without `unshipped` with 503
+        `ARCHIVE_AWAY` while PostgreSQL cannot be read.
+        """,
+        problems="NOT_FOUND, SKU_HAS_PARTS, INVALID_REQUEST (more unshipped than sold units), INSUFFICIENT_STOCK, "
+                 "BACKLOG_FULL"),
+    "writeOffStock": Doc(
+        "A write-off takes available units first, and then units that orders hold.",
+        problems="NOT_FOUND, SKU_HAS_PARTS, INSUFFICIENT_STOCK, BACKLOG_FULL"),
+    "listMissing": Doc("Lists the orders that cannot be fulfilled because their units were written off.", problems="NOT_FOUND"),
+    "listStockChanges": Doc("The newest change comes first.", problems="NOT_FOUND, ARCHIVE_AWAY"),
+}
+
+PAGES = {
+    "salePage": Doc("Returns the [page on which buyers order](../guides/sale-page.md)."),
+    "saleElement": Doc("Returns the script that defines `<holdfast-sale>` for your own page."),
+    "pageFile": Doc(problems="NOT_FOUND"),
+    "getSalePage": Doc(
+        """
+        Returns the sale's page content merged with the defaults. Without an API key, a draft returns 404, and the response can
+        be cached for one minute.
+        """,
+        problems="NOT_FOUND"),
+    "patchSalePage": Doc(
+        """
+        Overrides the default page content for one sale, and does not change the sale's version. `null` or `""` removes a field.
+        """,
+        problems="NOT_FOUND",
+        example=r"""
+        ```sh
+        curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Content-Type: application/merge-patch+json' \
+            -d '{"picture_url": "https://halden.example/t7.jpg", "accent": "#7a1f5c"}' "$HOLDFAST_ADMIN_URL/v1/sales/launch/page"
+        ```
+        """),
+    "getPage": Doc(),
+    "patchPage": Doc("""
+        Sets the default [branding](../guides/sale-page.md#your-brand) of all sale pages. `null` or `""` removes a field.
+        """),
+    "getTime": Doc(
+        """
+        Sales open and close according to the cluster's clock. This response is never cached. For a countdown, request it once
+        and continue with the browser's monotonic clock. Do not use the `Holdfast-Time` header of a sale for this. Behind a
+        cache it can be several seconds old.
+        """,
+        example=r"""
+        ```js
+        const asked = performance.now()
+        const { time } = await (await fetch("/v1/time")).json()
+        const now = performance.now()
+        const ahead = Date.parse(time) + (now - asked) / 2 - now
+        const left_ms = () => Date.parse(sale.opens_at) - ahead - performance.now()
+        ```
+        """),
+}
+
+DENYLIST = {
+    "putDenial": Doc(
+        "This request replaces an existing denial.",
+        problems="INVALID_REQUEST (`until` not in the future), CAPACITY (`users_max`)"),
+    "getDenial": Doc(problems="NOT_FOUND"),
+    "listDenials": Doc(),
+    "removeDenial": Doc(
+        "This request also deletes the user's strikes.",
+        problems="NOT_FOUND (the user has neither a denial nor strikes)"),
+}
+
+LEASES = {
+    "acquireLease": Doc("A lease is a named lock that expires.", problems="LEASE_HELD, CAPACITY (`leases_max`)"),
+    "getLease": Doc(problems="NOT_FOUND"),
+    "listLeases": Doc(),
+    "renewLease": Doc(problems="NOT_FOUND (not held, or expired), STALE_FENCING_TOKEN (other owner or token)"),
+    "releaseLease": Doc(problems="NOT_FOUND (not held, or expired), STALE_FENCING_TOKEN (other owner or token)"),
+}
+
+CLUSTER = {
+    "getCluster": Doc(),
+    "moveLeader": Doc(),
+    "listSinks": Doc("Lists the [webhooks and other event receivers](../guides/events.md)."),
+    "getCaller": Doc(),
+    "live": Doc("Returns 200 while the process runs."),
+    "ready": Doc("""
+        Returns 200 if all of the following are true, and 503 otherwise:
+
+        - A leader reported within the last 2.5 seconds that it accepts orders.
+        - The gateway's credential is not revoked.
+        - The cluster has not [lost its data](problems.md#cluster-replaced) since the gateway started.
+        - The gateway is not shutting down.
+
+        `/readyz?verbose` lists these checks and the last known status of each node. A node is either ready or shows its
+        progress in loading a checkpoint, replaying its log or installing a checkpoint.
+
+        #### Graceful shutdown
+
+        On SIGTERM or SIGINT, the gateway shuts down gracefully:
+
+        1. `/readyz` starts to fail immediately.
+        2. After `--drain-delay` (default 0 s), the gateway stops accepting connections.
+        3. It responds to every request that it has received, closes connections that have been idle for one second, and exits
+          with status 0. After that second, a read that still waits for its `min_index` gets 503 `INDEX_NOT_REACHED`.
+
+        If this has not finished `--drain-timeout` (default 30 s) after the delay, the gateway exits with status 1. A second
+        signal ends it immediately.
+        """),
+    "metrics": Doc(),
+    "dashboard": Doc("Returns the [dashboard](../operations/dashboard.md) for browsers."),
+    "version": Doc(),
+    "openapi": Doc("""
+        The document follows OpenAPI 3.1. It includes the response schemas, one schema for each problem `code`, and the events
+        that webhooks receive. The default of a request field is in its description and in `x-default`, because generators make
+        a field with the keyword `default` required.
+        """),
+    "explainProblem": Doc("The `type` of a [problem](problems.md) links to this page.", problems="NOT_FOUND"),
+}
+
+SECTIONS = {
+    "Orders": ORDERS,
+    "Payments": PAYMENTS,
+    "Sales": SALES,
+    "Buyers and eligibility": BUYERS,
+    "Waiting lines and draws": ENTRIES,
+    "SKUs and stock": STOCK,
+    "Sale pages": PAGES,
+    "Denylist": DENYLIST,
+    "Leases": LEASES,
+    "Cluster and gateway": CLUSTER,
+}
+DOCS = {name: doc for section in SECTIONS.values() for name, doc in section.items()}
