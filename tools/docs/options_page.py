@@ -1,7 +1,8 @@
-"""Prints options.md from the option tables of the daemons.
+"""Prints options.md from the option tables of the daemons and the checkout service's example file.
 
     options_page.py PRINTER...      each is a daemon that is linked with print_options.c
 """
+import pathlib
 import re
 import subprocess
 import sys
@@ -18,7 +19,10 @@ These are the options of the node, the gateway and the relay. Each can be a flag
 
 Write a `TIME` as `250ms`, `10s`, `5m`, `2h` or `7d`, and a `SIZE` in bytes or as `64KiB`, `8MiB` or `1GiB`. An option without \
 an argument is `true` or `false` in a file or variable. "Reloads" says whether a [reload](configuration.md#reload) applies a \
-change. [Limits](limits.md) says what happens when a maximum is reached."""
+change. [Limits](limits.md) says what happens when a maximum is reached. [The checkout service](#holdfast-checkout) has its \
+own file."""
+
+CHECKOUT_EXAMPLE = pathlib.Path(__file__).resolve().parents[2] / "integrations/checkout/checkout.example.toml"
 
 # The cluster stores its limits and checks their range. A node reloads them only to log what a change needs.
 CLUSTER_LIMIT = ("fixed when the cluster is created", "to raise it, restart every node")
@@ -56,6 +60,9 @@ def blocks(printers: list[str]) -> Iterator[str]:
         options = [Option(*line.split("\t")) for line in lines if not line.startswith("failpoint")]  # only in test builds
         yield f"## {program}"
         yield table(["Option", "Default", "Reloads", "Description"], map(row, options))
+    yield "## holdfast-checkout"
+    yield "This example of `checkout.toml` has all options of [the checkout service](../guides/checkout-service.md)."
+    yield f"```toml\n{CHECKOUT_EXAMPLE.read_text(encoding='utf-8')}```"
 
 
 if __name__ == "__main__":
