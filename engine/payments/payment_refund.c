@@ -13,8 +13,8 @@
  *        └─────> it is not known ───────> the sum is noted, for the payment may be reported later
  *
  * A payment that was recorded wrongly is reported anew as ID-corrected or ID-again, for its own id stays
- * with the first order (docs/guides/payments.md). The platform knows only that id: once nothing is left to give back under
- * it, refunds are of the order that the money pays now.
+ * with the first order (docs/reference/payment-rules.md). The platform knows only that id: once nothing is left to give back
+ * under it, refunds are of the order that the money pays now.
  *
  * A platform that other shops use, too, may tell of many payments that never come here: the newest
  * notes are kept. */

@@ -11,7 +11,7 @@
  *
  * Reading finds every fault of the file, not only the first. A fault of one row refuses the file too, unless bad rows
  * are to be skipped or the row is not wanted (struct stock_hints). Pure: bytes in, rows and sentences out.
- * docs/guides/warehouse.md describes the file for its users. */
+ * docs/reference/stock-files.md describes the file for its users. */
 #ifndef TOOLS_CTL_STOCK_FILE_H
 #define TOOLS_CTL_STOCK_FILE_H
 
