@@ -72,7 +72,7 @@ function presentReport(money: Money): Report {
     return { total: totalOf(money), reason: "refund", disputed: sum(money.disputes), refundIds: money.refunds.map(({ id }) => id) }
 }
 
-/** The totals to report, in this order. docs/guides/payments.md explains why their reasons matter. */
+/** The totals to report, in this order. docs/reference/payment-rules.md explains why their reasons matter. */
 export function planReports(money: Money, last: Report | null): Report[] {
     const present = presentReport(money)
     const { total, disputed } = present
