@@ -55,4 +55,7 @@ test("a file that cannot be read is refused as a whole", async () => {
     await assert.rejects(read(Buffer.from("d0cf11e0a1b11ae1", "hex")), /old .xls format/)
     await assert.rejects(read(workbook([["order"]]).subarray(0, 99)), /not an .xlsx workbook/)
     await assert.rejects(read(workbook([[" ".repeat(9 << 20)]])), /too large/)
+    const understated = workbook([["order", "tracking"], [A, "AB01", " ".repeat(5 << 20)]])
+    understated.writeUInt32LE(30, understated.lastIndexOf("PK\x01\x02") + 24) // the sheet's size in the zip's directory
+    await assert.rejects(read(understated), /not an .xlsx workbook/)
 })

@@ -43,17 +43,18 @@ function parseNumber(text: string): string {
 }
 
 async function readWorkbook(file: Buffer): Promise<Table[]> {
-    const [{ unzipSync }, { default: readSheets }] = await Promise.all([import("fflate"), import("read-excel-file/node")])
+    const [{ unzipSync, zipSync }, { default: readSheets }] = await Promise.all([import("fflate"), import("read-excel-file/node")])
     try {
         let bytes = 0
-        unzipSync(file, {
-            filter: ({ originalSize }) => {
-                bytes += originalSize
-                return false
+        const parts = unzipSync(file, {
+            filter: ({ size, originalSize }) => {
+                bytes += Math.max(size, originalSize)
+                if (bytes > UNPACKED_BYTES_MAX) throw new Refusal(`The workbook is too large. ${SAVE_AS_CSV}`)
+                return true
             },
         })
-        if (bytes > UNPACKED_BYTES_MAX) throw new Refusal(`The workbook is too large. ${SAVE_AS_CSV}`)
-        const sheets = await readSheets(file, { parseNumber })
+        // unzipSync cuts each part to its declared size, so the reader gets these parts instead of the original file.
+        const sheets = await readSheets(Buffer.from(zipSync(parts, { level: 0 })), { parseNumber })
         return sheets.map(sheet => sheet.data.map(row => row.map(cell => String(cell ?? ""))))
     } catch (error) {
         throw error instanceof Refusal ? error : new Refusal(`The file is not an .xlsx workbook. ${SAVE_AS_CSV}`)

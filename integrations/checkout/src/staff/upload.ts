@@ -7,8 +7,8 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { html, type Html } from "../web/html.js"
 import { Refusal } from "./input.js"
 import { orderLink, postForm, section, sendStaffPage, type Visit } from "./layout.js"
+import { readInChild } from "./list-process.js"
 import { shipList, type UploadReport } from "./shipping.js"
-import { readTrackingList } from "./tracking-list.js"
 
 const RUNNING_MAX = 4
 const REPORT_KEEP_MS = 12 * 3600_000
@@ -19,6 +19,7 @@ const UPLOAD_AGAIN = "Upload the same file again. Nothing is shipped twice."
 
 const reports = new Map<string, UploadReport>()
 const running = new Map<string, Promise<void>>()
+let reading = 0
 
 export function uploadSection(visit: Visit): Html {
     return section("Upload tracking numbers", postForm(visit, "/staff/tracking", html`
@@ -34,8 +35,11 @@ function sendProblem(visit: Visit, message: string, status: number): void {
 export async function startUpload(visit: Visit): Promise<void> {
     const { service, staff, response } = visit
     try {
-        if (running.size >= RUNNING_MAX) throw new Refusal("Other lists are still being processed. Try again later.", 429)
-        const { entries, problems, untracked } = await readTrackingList(visit.upload ?? Buffer.alloc(0))
+        if (reading + running.size >= RUNNING_MAX) {
+            throw new Refusal("Other lists are still being processed. Try again later.", 429)
+        }
+        reading++
+        const { entries, problems, untracked } = await readInChild(visit.upload ?? Buffer.alloc(0)).finally(() => reading--)
         const id = randomUUID()
         const report = { shipped: 0, unchanged: 0, untracked, remaining: entries.length, problems }
         reports.set(id, report)

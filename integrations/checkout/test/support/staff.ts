@@ -74,7 +74,7 @@ export class StaffMember {
         return (await this.open("/staff")).forms[0]!.token!
     }
 
-    async upload(file: string): Promise<StaffPage> {
+    async upload(file: string | Buffer): Promise<StaffPage> {
         return this.open("/staff/tracking", { token: await this.token(), list: new Blob([file]) })
     }
 

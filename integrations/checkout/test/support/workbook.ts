@@ -1,7 +1,7 @@
 // The smallest .xlsx file: one sheet with up to three columns.
 import { zipSync } from "fflate"
 
-export function workbook(rows: (string | number)[][]): Buffer {
+export function workbook(rows: (string | number)[][], moreXml = ""): Buffer {
     const xmlns = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
     const cell = (value: string | number, name: string) => typeof value === "number"
         ? `<c r="${name}"><v>${value}</v></c>` : `<c r="${name}" t="inlineStr"><is><t>${value}</t></is></c>`
@@ -12,6 +12,6 @@ export function workbook(rows: (string | number)[][]): Buffer {
             `<workbook xmlns:r="${xmlns}"><sheets><sheet name="List" sheetId="1" r:id="a"/></sheets></workbook>`),
         "xl/_rels/workbook.xml.rels": Buffer.from(
             `<Relationships><Relationship Id="a" Type="${xmlns}/worksheet" Target="worksheets/sheet1.xml"/></Relationships>`),
-        "xl/worksheets/sheet1.xml": Buffer.from(`<worksheet><sheetData>${data.join("")}</sheetData></worksheet>`),
+        "xl/worksheets/sheet1.xml": Buffer.from(`<worksheet><sheetData>${data.join("")}${moreXml}</sheetData></worksheet>`),
     }))
 }
