@@ -10,6 +10,7 @@ import { decodeJwt } from "jose"
 import { readConfig } from "../src/config.js"
 import firstSchema from "../src/schema/1-first.js"
 import { listen, locationOf, Shop, tokenIn, until } from "./support/index.js"
+import { StaffPage } from "./support/staff.js"
 
 const shop = await Shop.start({ prefix: "/shop", config: { pictures_dir: "." } })
 after(() => shop.stop())
@@ -45,6 +46,15 @@ describe("sign-in", { concurrency: 3 }, () => {
         assert.ok(location.startsWith(`${shop.cluster.url}/s/${sale}#token=`), location)
         assert.match(userIn(location) ?? "", /^buyer-[0-9a-f]{24}$/)
         assert.equal((await shop.fetch(`/link?token=${token}`)).status, 410)
+    })
+
+    test("a second press on the same page signs in too, and one on another page does not", async () => {
+        const token = await linkFor("twice@mail.example")
+        const [own, other] = await times(2, async () =>
+            new StaffPage(200, await (await shop.fetch(`/link?token=${token}`)).text()).forms[0])
+        const presses = [...await times(2, () => shop.fetch("/link", own)), await shop.fetch("/link", own)]
+        assert.deepEqual(presses.map(press => [press.status, press.headers.has("set-cookie")]), Array(3).fill([303, true]))
+        assert.equal((await shop.fetch("/link", other)).status, 410)
     })
 
     test("a link works for an hour", async () => {

@@ -2,6 +2,7 @@
  * Signing in by a mailed link. The buyer returns to the sale page with a user token, and a cookie saves the mail next time.
  * The only address to return to is made from the configuration, because whoever chose another would receive the token.
  */
+import { randomUUID } from "node:crypto"
 import { signUserToken } from "@holdfast/client"
 import { parseCookie } from "cookie"
 import { Router, type Request, type Response } from "express"
@@ -21,6 +22,7 @@ const COOKIE_MS = 30 * 24 * 3600_000
 const USER_TOKEN_S = 12 * 3600
 /** A shorter wait for the mail is not worth mentioning. */
 const NOTABLE_WAIT_S = 10
+const SECOND_PRESS_MS = 30_000
 const PROBLEM_STATUS = { badAddress: 400, badCaptcha: 403, tooMany: 429, busyNetwork: 429, linkUsed: 410 }
 
 /** The buyer of this browser, if they signed in within `maxAgeMs`. `email` is the exact address that it verified. */
@@ -124,6 +126,20 @@ ${(!sale || service.members.required) && html`<p>${words.membersOnly}</p>`}`,
     })
 }
 
+/** By link and by the random ID of the page whose button has used it. */
+const recentUses = new Map<string, Promise<Buyer | undefined>>()
+
+/** After a second press, the browser discards the first response with its cookie, so the same page gets the same result. */
+async function useLinkFromPage(service: Service, link: string, page: string): Promise<Buyer | undefined> {
+    if (!/^[\w-]{36}$/.test(page)) return useLink(service.db, link)
+    const key = `${link} ${page}`
+    const use = recentUses.get(key) ?? useLink(service.db, link)
+    recentUses.set(key, use)
+    if (await use.catch(() => undefined)) setTimeout(() => recentUses.delete(key), SECOND_PRESS_MS).unref()
+    else recentUses.delete(key)
+    return use
+}
+
 /** Mail scanners open links, so GET only shows a button, and its POST uses the link up. */
 async function followLink(service: Service, request: Request, response: Response): Promise<void> {
     const token = field(request, "token")
@@ -136,12 +152,13 @@ async function followLink(service: Service, request: Request, response: Response
     const { language } = link
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
     if (link.sale_id !== null && !sale) return sendNotFound(request, response)
-    const usable = link.usable && await admits(service, sale, link.email)
-    if (usable && request.method !== "POST") return sendPage(response, 200, {
+    const admitted = await admits(service, sale, link.email)
+    if (admitted && link.usable && request.method !== "POST") return sendPage(response, 200, {
         language, sale, heading: WORDS[language].page.signIn, body: html`<form method="post" action="${service.config.url}/link">
-<input type="hidden" name="token" value="${token}"><button>${WORDS[language].page.continueAs(link.email)}</button></form>`,
+<input type="hidden" name="token" value="${token}"><input type="hidden" name="page" value="${randomUUID()}">
+<button>${WORDS[language].page.continueAs(link.email)}</button></form>`,
     })
-    const buyer = usable && await useLink(service.db, link.id)
+    const buyer = admitted && request.method === "POST" && await useLinkFromPage(service, link.id, field(request, "page"))
     if (!buyer) return sendForm(service, request, response, { sale, language, problem: "linkUsed" })
     setCookie(service, response, buyer)
     return sale ? sendToSale(service, response, sale, buyer) : response.redirect(303, `${service.config.url}/staff`)
