@@ -155,7 +155,8 @@ function schemaIn(folder: string) {
         warehouse: role,
         support: role,
         accounting: role,
-    }).refine(config => !config.sign_in.captcha || new URL(config.url).origin !== new URL(config.holdfast.url).origin, {
+    }).refine(config => !config.sign_in.captcha || !config.url.startsWith(`${new URL(config.holdfast.url).origin}/`), {
+        // A url without a path passes, because release 0.3.0 could share the origin that way, behind a proxy.
         when: ({ issues }) => issues.length === 0,
         path: ["sign_in", "captcha"],
         error: "its script could read buyers' tokens, because url has the same origin as holdfast.url. "

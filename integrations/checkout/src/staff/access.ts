@@ -32,13 +32,15 @@ export async function signedInStaff(service: Service, request: Request): Promise
 
 /**
  * Without Fetch Metadata, a navigation looks like a script's request. That is safe only in an origin without scripts. Programs
- * written for release 0.3.0 download the warehouse list without it, even beside a captcha.
+ * written for release 0.3.0 download the warehouse list without it, and their `url` has no path.
  */
 export function isNavigation(config: Config, request: Request): boolean {
     const destination = request.get("sec-fetch-dest")
     if (destination !== undefined) return destination === "document"
-    if (new URL(config.url).origin === new URL(config.holdfast.url).origin) return false
-    return !config.sign_in.captcha || /^\/warehouse\/[^/]+\.csv$/.test(request.path)
+    const { origin, pathname } = new URL(config.url)
+    const isList = /^\/warehouse\/[^/]+\.csv$/.test(request.path)
+    if (origin === new URL(config.holdfast.url).origin) return isList && pathname === "/"
+    return isList || !config.sign_in.captcha
 }
 
 /** Each token is unique, so it also identifies a form that is submitted twice. */
