@@ -5,8 +5,6 @@ import { addMissingKeys, sharedPlaces } from "./staff/addresses.js"
 import { CsvFile, type Row } from "./staff/csv.js"
 import { holdOf, listRecords, unitsOf, type OrderRecord } from "./staff/orders.js"
 
-export { inert } from "./staff/csv.js"
-
 const COLUMNS = ["order_id", "paid_with", "replaces", "sku", "title", "quantity", "name", "line1", "line2", "postal_code",
     "city", "state", "country", "email", "delivery", "hold", "buyers_at_address", "shipped_at", "carrier", "tracking"] as const
 

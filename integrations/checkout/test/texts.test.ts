@@ -7,7 +7,7 @@ import { stringify } from "csv-stringify/sync"
 import addressparser from "nodemailer/lib/addressparser"
 import { normalizeAddress } from "../src/address.js"
 import { parseMembers } from "../src/members.js"
-import { inert } from "../src/warehouse.js"
+import { inert } from "../src/staff/csv.js"
 import { html } from "../src/web/html.js"
 
 const SIGNS = [..."aZ7 .,;:=+-@\"'<>&()[]\\/%#!|\t\r\n\0\u0085\u00a0\u2028\u202e\ufeffüİß中＝＠。😀",

@@ -95,7 +95,8 @@ export async function accountingFile(service: Service, sale: Sale | undefined): 
     const file = new CsvFile(COLUMNS)
     file.prepend(rejected)
     for await (const records of listRecords(service, sale, ["paid", "refunded", "refund_due"])) {
-        file.prepend(records.reverse().filter(({ order }) => order.amount > 0)
+        // A promotion code can leave nothing to pay, and its discount still belongs in the file.
+        file.prepend(records.reverse().filter(({ order, session_id }) => order.amount > 0 || session_id)
             .map(record => orderRow(Object.assign(record, late.get(record.paid_with)), decimals.get(record.order.currency))))
     }
     return file.chunks

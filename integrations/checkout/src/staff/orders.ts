@@ -58,15 +58,17 @@ export async function recordsOf(db: Queryable, orders: Order[]): Promise<OrderRe
 /** Newest first, and a page at a time, so that memory does not grow with the sale. */
 export async function* listRecords(service: Service, sale: Sale | undefined, status: Order["status"][]):
     AsyncGenerator<OrderRecord[]> {
+    // With a status in the query, holdfast would read 20,000 orders for each page.
+    const wanted = (orders: Order[]) => recordsOf(service.db, orders.filter(order => status.includes(order.status)))
     const read = (cursor?: string) =>
-        service.holdfast.call("listOrders", { query: { sale_id: sale?.id, status, consistency: "strong", limit: 500, cursor } })
+        service.holdfast.call("listOrders", { query: { sale_id: sale?.id, consistency: "strong", limit: 500, cursor } })
     let page = await read()
     while (page.next_cursor) {
-        const [records, next] = await Promise.all([recordsOf(service.db, page.items), read(page.next_cursor)])
+        const [records, next] = await Promise.all([wanted(page.items), read(page.next_cursor)])
         yield records
         page = next
     }
-    yield await recordsOf(service.db, page.items)
+    yield await wanted(page.items)
 }
 
 export async function detailsOf(service: Service, text: string): Promise<OrderDetails> {
