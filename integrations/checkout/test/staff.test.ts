@@ -6,10 +6,17 @@ import pg from "pg"
 import { type Choices, type Purchase, Shop, until } from "./support/index.js"
 import { beforeExpiry, cancel, nearDeadline, recordRefund, untilLate } from "./support/purchases.js"
 import { assertAddsUp, ROLES, StaffMember, TEAM } from "./support/staff.js"
+import { workbook } from "./support/workbook.js"
 
 const shop = await Shop.start({
     format5: true, prefix: "/shop",
-    config: { ...ROLES, stripe: { countries: ["DE", "AT"], delivery: [{ label: "Standard", amounts: { EUR: 490, JPY: 500 } }] } },
+    config: {
+        ...ROLES,
+        stripe: {
+            countries: ["DE", "AT"], promotion_codes: true,
+            delivery: [{ label: "Standard", amounts: { EUR: 490, JPY: 500 } }, { label: "Pickup", amounts: { EUR: 0 } }],
+        },
+    },
 })
 after(() => shop.stop())
 
@@ -52,11 +59,14 @@ describe("the staff page", { concurrency: true }, () => {
         const captcha = { provider: "turnstile", site_key: "site", secret_file: "captcha", verify_url: "http://127.0.0.1:1" }
         const guarded = await shop.sibling({ config: ROLES, files: { captcha: "hush\n" } })
         const { cookie = "" } = (await StaffMember.signIn(guarded, TEAM.warehouse)).headers
-        await guarded.service.stop()
-        guarded.configure({ ...ROLES, sign_in: { captcha } })
-        await guarded.service.start()
-        assert.equal((await guarded.fetch(`/warehouse/${await shop.createSale()}.csv`, undefined, { cookie })).status, 200)
-        assert.equal((await guarded.fetch("/staff", undefined, { cookie })).status, 403)
+        // Behind a proxy, release 0.3.0 could also have the sale page's origin.
+        for (const url of [guarded.url, shop.cluster.url]) {
+            await guarded.service.stop()
+            guarded.configure({ ...ROLES, url, sign_in: { captcha } })
+            await guarded.service.start()
+            assert.equal((await guarded.fetch(`/warehouse/${await shop.createSale()}.csv`, undefined, { cookie })).status, 200)
+            assert.equal((await guarded.fetch("/staff", undefined, { cookie })).status, 403)
+        }
     })
 
     test("each role can do only its own work, with its own token, and only by navigating", async () => {
@@ -210,6 +220,22 @@ describe("the staff page", { concurrency: true }, () => {
         assert.equal((await support.order(order)).text.match(/lager@shop.example/g)?.length, 4)
     })
 
+    test("an old page neither ships an order that has changed nor removes a colleague's parcel", async () => {
+        const sale = await shop.createSale(), { order } = await buy(sale, {}, { 42: 2 }), statuses = []
+        for (const [action, change] of [
+            ["ship", () => support.act(order, "address", { city: "Bonn" })],
+            ["ship", () => support.act(order, "refund-part", { units0: "1" })],
+            ["ship", () => warehouse.act(order, "ship", { tracking: "NEW1" })],
+            ["unship", () => warehouse.act(order, "ship", { tracking: "NEW2" })],
+        ] as const) {
+            const old = (await warehouse.order(order)).form(action)
+            await change()
+            statuses.push((await warehouse.order(order, { ...old, tracking: "OLD1" })).status)
+        }
+        assert.deepEqual(statuses, [409, 409, 409, 409])
+        assert.deepEqual(await list(sale, "tracking"), [["NEW1, NEW2"]])
+    })
+
     test("the filled-in warehouse list ships its good rows once, and names the others", async () => {
         const sale = await shop.createSale(EXCHANGES), good = await buy(sale, {}, { 42: 1, 43: 1 })
         const others = (await Promise.all([1, 2, 3, 4, 5].map(() => buy(sale)))).sort((a, b) => a.order < b.order ? -1 : 1)
@@ -227,6 +253,8 @@ describe("the staff page", { concurrency: true }, () => {
         assert.match((await warehouse.upload(file.replaceAll(";00340001", ";AB09"))).text, /Row 2 .*a different number/)
         assert.match((await warehouse.upload("")).text, /No order was changed. The file needs/)
         assert.match((await warehouse.open("/staff/tracking/lost")).text, /Upload the same file again/)
+        const strayCell = workbook([["order", "tracking"]], `<row r="1048576"><c r="XFD1048576"><v>1</v></c></row>`)
+        assert.match((await warehouse.upload(strayCell)).text, /No order was changed. The file has too many cells/)
         assert.equal((await warehouse.upload("x".repeat(5 << 20))).status, 413)
         await shop.idle()
         assert.deepEqual([good, ...others].map(({ email }) => shop.mail.to(email, "shipped").length), [1, 0, 0, 0, 0, 0])
@@ -281,7 +309,9 @@ test("the accounting file adds up to the audit, with late, rejected and unmatche
         [paid.order, "pi_", "paid", "12500", "300", "12200"], [cancelled.order, "pi_", "rejected", "12500", "12500", "0"],
         [late.order, "pi_", "refunded", "124.90", "124.90", "0.00"]])
     assert.deepEqual([rows[0]!.goods, rows[0]!.delivery, rows[0]!.country], ["12000", "500", "DE"])
+    const free = await buy(await shop.createSale(), { code: "FREE", delivery: "Pickup" })
     const all = await accounting.download("/staff/accounting.csv")
+    assert.deepEqual(all.filter(row => row.order_id === free.order).map(row => [row.discount, row.taken]), [["-120.00", "0.00"]])
     await assertAddsUp(shop, all)
     assert.doesNotMatch(JSON.stringify(all), /Erika|@/)
 })

@@ -1,10 +1,8 @@
 /** What staff can do to an order, and which role may do it. Submitting a form twice has the effect of submitting it once. */
-import { createHash } from "node:crypto"
 import { HoldfastError, OutcomeUnknownError, type Schemas } from "@holdfast/client"
 import { serialized } from "../database.js"
 import { queueMail } from "../mail/queue.js"
 import { releaseHold } from "../payments/holds.js"
-import type { Address } from "../payments/sessions.js"
 import type { Role } from "./access.js"
 import { ADDRESS_FIELDS, ADDRESS_LABELS, parseAddress, saveAddress } from "./addresses.js"
 import { descriptionOf, recordAction, setDescription } from "./history.js"
@@ -13,23 +11,11 @@ import type { Visit } from "./layout.js"
 import { moneyOf, recordsOf, type OrderDetails } from "./orders.js"
 import { parseParcels } from "./parcels.js"
 import { ship, unship } from "./shipping.js"
+import { addressVersion, digest, refundVersion } from "./versions.js"
 
 const REASON_BYTES_MAX = 100
 const REFUND_REQUESTED = "Requested a refund, which holdfast has not confirmed"
 const REFUND_RECORDED = "Recorded a refund"
-
-function digest(...values: unknown[]): string {
-    return createHash("sha256").update(JSON.stringify(values)).digest("hex").slice(0, 32)
-}
-
-/** A form carries the version of what it showed, so that it cannot undo or repeat the work of a colleague. */
-export function addressVersion(address: Address | null): string {
-    return digest(ADDRESS_FIELDS.map(name => address?.[name]))
-}
-
-export function refundVersion({ order, paid }: OrderDetails): string {
-    return `${paid.version}.${order.version}`
-}
 
 async function correctAddress({ service, staff, field }: Visit, { order, paid_with }: OrderDetails): Promise<void> {
     await serialized(service.db, `staff ${paid_with}`, async db => {
@@ -141,15 +127,15 @@ export const ACTIONS = new Map<string, Action>([
     ["refund-all", { role: "support", run: (visit, details) => refund(visit, details, {}), done: "The refund was recorded." }],
     ["refund-part", {
         role: "support", run: (visit, details) => refund(visit, details, parsePart(visit, details)),
-        done: "The refund was recorded.",
+        done: "The refund was recorded. If it includes units that are on a downloaded list, tell the warehouse.",
     }],
     ["ship", {
         role: "warehouse", done: "The order is marked as shipped.",
         run: ({ service, staff, field }, details) =>
-            ship(service, staff, details, parseParcels(field("tracking"), field("carrier"))),
+            ship(service, staff, details, parseParcels(field("tracking"), field("carrier")), field("seen")),
     }],
     ["unship", {
         role: "warehouse", done: "The order is marked as not shipped. The buyer gets no mail about that.",
-        run: ({ service, staff, field }, details) => unship(service, staff, details, digest(details.paid_with, field("token"))),
+        run: ({ service, staff, field }, details) => unship(service, staff, details, field("seen")),
     }],
 ])

@@ -2,13 +2,14 @@
 import { articleName, titleOf } from "../sales.js"
 import { html, type Html } from "../web/html.js"
 import { formatTime } from "../words/index.js"
-import { ACTIONS, addressVersion, hasReceipt, refundVersion } from "./actions.js"
+import { ACTIONS, hasReceipt } from "./actions.js"
 import { addMissingKeys, ADDRESS_FIELDS, ADDRESS_LABELS, keysOf, REQUIRED_FIELDS, sharedPlaces } from "./addresses.js"
 import { historyOf } from "./history.js"
 import type { Refusal } from "./input.js"
 import { hidden, orderLink, postForm, section, sendStaffPage, type Visit } from "./layout.js"
 import { addressProblem, isTestPayment, moneyOf, statusOf, unitsOf, type OrderDetails } from "./orders.js"
 import { shippingObstacle } from "./shipping.js"
+import { addressVersion, refundVersion, shippingVersion } from "./versions.js"
 
 /** The form of an action. After a refusal, it is open and has what was entered. Other roles do not see it. */
 class ActionForm {
@@ -84,7 +85,9 @@ function shippingSection(visit: Visit, details: OrderDetails): Html {
 ${unitsOf(order).map(({ sku, quantity }) => html`<p>${String(quantity)} × ${articleName(sale, sku)}<small>${sku}</small></p>`)}
 ${address?.delivery ? html`<p>Delivery: ${address.delivery}</p>` : undefined}${order.note && html`<p>Note: ${order.note}</p>`}`
     const form = new ActionForm(visit, details, "ship")
-    const fields = html`${form.input("tracking", "Tracking number (optional)")}${form.input("carrier", "Carrier (optional)")}`
+    const seen = hidden("seen", shippingVersion(details))
+    const fields = html`${seen}
+${form.input("tracking", "Tracking number (optional)")}${form.input("carrier", "Carrier (optional)")}`
     if (!shipped_at) {
         return section("Shipping",
             html`${contents}<p>Not shipped. ${obstacle}</p>${!obstacle && form.render("Mark as shipped", fields)}`)
@@ -93,7 +96,7 @@ ${address?.delivery ? html`<p>Delivery: ${address.delivery}</p>` : undefined}${o
     return section("Shipping", html`${contents}<p>Shipped on ${formatTime("en", shipped_at)}</p>
 <ul>${parcels.map(parcel => html`<li>${parcel.carrier} <b>${parcel.tracking || "without a tracking number"}</b></li>`)}</ul>
 ${!obstacle && form.render("Add the parcel", fields, "Add a parcel")}
-${undo.render("Mark as not shipped", html`<p>This removes the order's parcels, so that you can enter them again.</p>`,
+${undo.render("Mark as not shipped", html`${seen}<p>This removes the order's parcels, so that you can enter them again.</p>`,
         "Correct a mistake")}`)
 }
 

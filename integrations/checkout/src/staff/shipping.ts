@@ -13,6 +13,7 @@ import { Refusal } from "./input.js"
 import { addressProblem, isTestPayment, recordsOf, statusOf, unitsOf, type Order, type OrderRecord } from "./orders.js"
 import { trackingKey, type Parcel } from "./parcels.js"
 import type { Entry, Problem } from "./tracking-list.js"
+import { shippingVersion } from "./versions.js"
 
 /** Fewer than the connections to PostgreSQL, so that buyers do not wait for an upload. */
 const ORDERS_AT_ONCE = 4
@@ -53,6 +54,11 @@ function assertShippable(service: Service, record: OrderRecord): void {
     if (obstacle) throw new Refusal(obstacle, 409)
 }
 
+function assertUnchanged(record: OrderRecord, seen: string): void {
+    if (shippingVersion(record) === seen) return
+    throw new Refusal("Somebody else has changed the order's units, address or parcels. Check them before you try again.", 409)
+}
+
 function newParcels(known: Parcel[], parcels: Parcel[]): Parcel[] {
     const unique = new Map(parcels.map(parcel => [trackingKey(parcel), parcel]))
     for (const parcel of known) unique.delete(trackingKey(parcel))
@@ -60,8 +66,8 @@ function newParcels(known: Parcel[], parcels: Parcel[]): Parcel[] {
     return [...unique.values()]
 }
 
-/** Returns false if the order has these parcels already. */
-export async function ship(service: Service, staff: Staff, record: OrderRecord, parcels: Parcel[]): Promise<boolean> {
+/** Returns false if the order has these parcels already. `seen` is the version that the staff member has acted on. */
+export async function ship(service: Service, staff: Staff, record: OrderRecord, parcels: Parcel[], seen: string): Promise<boolean> {
     assertShippable(service, record)
     const order = await closeExchanges(service, record.order)
     const { order_id, sale_id, user_id } = order
@@ -70,6 +76,7 @@ export async function ship(service: Service, staff: Staff, record: OrderRecord, 
         assertShippable(service, current)
         const added = newParcels(current.parcels, parcels)
         if (added.length === 0) return false
+        assertUnchanged(current, seen)
         for (const { tracking, carrier } of added) {
             const { rows } = await db.query<{ id: string }>(`
                 WITH shipment AS (INSERT INTO checkout.shipments (order_id) VALUES ($1) ON CONFLICT DO NOTHING)
@@ -85,9 +92,12 @@ export async function ship(service: Service, staff: Staff, record: OrderRecord, 
 }
 
 /** The order stays closed to exchanges, because only the tracking number may have been wrong. */
-export async function unship(service: Service, staff: Staff, { order, paid_with }: OrderRecord, formId: string): Promise<void> {
+export async function unship(service: Service, staff: Staff, { order, paid_with }: OrderRecord, seen: string): Promise<void> {
     await serialized(service.db, `staff ${paid_with}`, async db => {
-        if (!await recordAction(db, staff, paid_with, `Marked ${order.order_id} as not shipped`, formId)) return
+        const current = (await recordsOf(db, [order]))[0]!
+        if (!current.shipped_at) return
+        assertUnchanged(current, seen)
+        await recordAction(db, staff, paid_with, `Marked ${order.order_id} as not shipped`)
         await db.query(`WITH parcels AS (DELETE FROM checkout.parcels WHERE order_id = $1)
                         DELETE FROM checkout.shipments WHERE order_id = $1`, [order.order_id])
     })
@@ -115,7 +125,7 @@ async function shipEntry(service: Service, staff: Staff, entry: Entry): Promise<
         throw new Refusal(`Row ${entry.sharesNumberWith} has the same tracking number. If the orders share a parcel, mark them `
             + "on their pages.")
     }
-    return ship(service, staff, record, entry.parcels)
+    return ship(service, staff, record, entry.parcels, shippingVersion(record))
 }
 
 /** Updates `report` as it goes. A refused order does not stop the others. Any other error leaves the rest `remaining`. */
