@@ -129,7 +129,9 @@ test("from a shared link to the warehouse list", async () => {
 
     await page.getByRole("radio", { name: "size 42" }).check()
     await page.getByRole("button", { name: /^Buy .*120/ }).click()
+    const resume = shop.stripe.hook({ before: ({ operation }) => operation === "sessions.create" ? 429 : undefined })
     await pressUntilGone(page, /^Pay .*120/)
+    await page.getByRole("heading", { name: "Your payment page is being prepared" }).waitFor().finally(resume)
     await payAtStripe(page)
     await page.getByRole("heading", { name: "Paid. It is yours." }).waitFor()
     await page.getByText("€132.90").first().waitFor()
@@ -143,6 +145,11 @@ test("from a shared link to the warehouse list", async () => {
     await page.getByRole("dialog").getByRole("radio", { name: "size 43" }).check()
     await page.getByRole("button", { name: "Exchange now" }).click()
     await page.getByText("This order replaces an earlier one").first().waitFor()
+
+    await Promise.all([page.waitForEvent("load"), page.getByRole("button", { name: "Sign out" }).click()])
+    await pressUntilGone(page, "Sign in")
+    await page.getByText("Enter your email address.").waitFor()
+    assert.deepEqual(await page.context().cookies(), [])
 
     const staff = await newPage(browser, complaints, { locale: "en-GB", viewport: SCREENS.desktop })
     await staff.goto(`${shop.url}/warehouse`)

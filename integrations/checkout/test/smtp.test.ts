@@ -27,6 +27,7 @@ const REPLIES_TO_RCPT: Record<Refusal, string[]> = {
         "550 <sender.later@mail.example>: User unknown in relay recipient table", "556 5.1.10 Null MX"],
     "unresolved recipient": ["450 4.1.2 Domain not found", "450 4.1.1 User unknown"],
     "throttled": ["550 Please try again later", "550 5.4.5 Daily sending quota exceeded", "550 Too many messages",
+        "550-Requested action not taken: mailbox unavailable\n550 Failure sending mail. Try again later",
         "550 Unknown user, try again later", "451 Local error", "421 4.7.0 Rate limit exceeded", "452 4.5.3 Too many recipients"],
     "rejected": ["550 Administrative prohibition", "550", "554 5.7.1 Relay access denied", "552 5.2.2 Over quota",
         "550 5.1.0 Sender address rejected: User unknown", "553 5.1.8 Sender domain does not exist", "550 Host 5.1.1.9 is blocked",
@@ -50,9 +51,12 @@ test("a mail keeps its place if the server ends a reused connection before it is
 })
 
 const THROTTLES: Throttle[] = [
-    { perSecond: 25 },
+    // Amazon SES: https://docs.aws.amazon.com/ses/latest/dg/manage-sending-quotas-errors.html
+    { perSecond: 25, reply: "454 Throttling failure: Maximum sending rate exceeded" },
+    // Exchange's MessageRateLimit, which counts per minute: https://serverfault.com/questions/833887
     { perSecond: 25, at: "MAIL", windowMs: 1000, reply: "421 4.4.2 Message submission rate exceeded" },
-    { perSecond: 25, at: "RCPT", windowMs: 2000, reply: "550 Please try again later" },
+    // A limit that is reported like a permanent error: https://github.com/nodemailer/nodemailer/issues/1555
+    { perSecond: 25, at: "RCPT", windowMs: 2000, reply: "550 Failure sending mail. Try again later" },
 ]
 
 describe("all mails pass a throttle, with fewer refused attempts than mails", { concurrency: true }, () => {
