@@ -98,7 +98,7 @@ static uint64_t subject_of(const struct limit *l, const struct admission_ticket 
 {
     switch (l->subject) {
     case LIMIT_ADDRESS:
-        return (t->caller == 0 || l->with_token) && !t->is_event ? t->address : 0;
+        return t->caller == 0 || l->with_token ? t->address : 0;
     case LIMIT_USER:
         return t->is_user ? t->caller : 0;
     case LIMIT_KEY:
@@ -260,8 +260,8 @@ static uint64_t share_of(const struct admission *a, const struct admission_ticke
     if (t->class == CLASS_SERVICE) {
         return free;
     }
-    if (t->class == CLASS_FORWARD && free > a->forward_places) {
-        free = a->forward_places;
+    if (a->class_places[t->class] != 0 && free > a->class_places[t->class]) {
+        free = a->class_places[t->class];
     }
     uint64_t taken = a->class_count[t->class];
     bool is_key = t->caller != 0 && !t->is_user;

@@ -33,7 +33,6 @@ struct admission_ticket {
     uint64_t address; /* admission_name of it */
     uint64_t caller;  /* admission_name of it; 0: nobody has authenticated */
     bool is_user;     /* caller is a user, not an API key */
-    bool is_event;    /* a provider's webhook, which limits per address do not count */
     /* what admission says */
     const struct limit *limit; /* that refused, or is nearest to do so; NULL: none */
     struct rate_state state;   /* of limit, if it has a rate */
@@ -45,8 +44,8 @@ struct admission_ticket {
 };
 
 struct admission {
-    uint64_t places;         /* of this worker; set by the owner */
-    uint64_t forward_places; /* how many of them CLASS_FORWARD may hold; set by the owner */
+    uint64_t places;                /* of this worker; set by the owner */
+    uint64_t class_places[CLASSES]; /* a further limit for a class, or 0; set by the owner */
     /* for the owner to read */
     uint64_t count, class_count[CLASSES];
     uint64_t refused[ADMISSION_VERDICTS];

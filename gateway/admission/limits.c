@@ -8,8 +8,8 @@
 
 #define RATE_MAX 1000000000u /* a second */
 
-static const char *const class_names[CLASSES] = {"orders",  "reads", "waits",
-                                                 "forward", "files", "service"};
+static const char *const class_names[CLASSES] = {"orders", "reads",          "waits",  "forward",
+                                                 "files",  "forward_events", "service"};
 static const char *const subject_names[] = {"address", "user", "key", "all"};
 
 const char *request_class_name(enum request_class c)

@@ -33,7 +33,8 @@ enum request_class {
     CLASS_WAITS,   /* stays until something happens */
     CLASS_FORWARD, /* is passed to another service */
     CLASS_FILES, /* gets what is the same for everybody, without a node: only limits that name its route count it */
-    CLASS_SERVICE, /* probes and administration */
+    CLASS_FORWARD_EVENTS, /* a webhook for the other service: no limit counts it */
+    CLASS_SERVICE,        /* probes and administration */
     CLASSES,
 };
 const char *request_class_name(enum request_class c); /* "orders" */

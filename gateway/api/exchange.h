@@ -154,7 +154,7 @@ static inline struct exchange *exchange_of(struct http_exchange *http)
 /* Whether the request is for the service of forward.h. It then has no route. */
 static inline bool exchange_is_forwarded(const struct exchange *x)
 {
-    return x->ticket.class == CLASS_FORWARD;
+    return x->ticket.class == CLASS_FORWARD || x->ticket.class == CLASS_FORWARD_EVENTS;
 }
 
 static inline void exchange_hold(struct exchange *x, unsigned holder)

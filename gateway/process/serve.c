@@ -138,7 +138,8 @@ int serve_start(struct gateway *g, bool replacement)
     g->wait_ms = given.wait_ms;
     g->wait_max_ms = given.wait_max_ms;
     g->admission.places = share.requests;
-    g->admission.forward_places = share.forwards;
+    g->admission.class_places[CLASS_FORWARD] = share.forwards;
+    g->admission.class_places[CLASS_FORWARD_EVENTS] = share.forward_events;
     g->http.loop = uv_default_loop();
     g->http.limits = given.http;
     g->http.limits.connections_max = share.connections;

@@ -13,8 +13,10 @@
  * quarter of a second. */
 #define BUFFERS_DEFAULT_MIN (32u << 20)
 
-/* A service that hangs holds at most this part of the requests and of the connections. */
-#define FORWARDS_PART 4
+/* These bound what a service that hangs can hold. */
+#define FORWARDS_PART       2 /* of the requests and of the connections */
+#define FORWARD_EVENTS_PART 4 /* of that, in addition */
+#define FORWARD_FILES_PART  5 /* of the open files, if they are too few */
 
 /* By the limit of open files. */
 static uint64_t connections_per_process_max = UINT64_MAX;
@@ -23,6 +25,11 @@ static uint64_t forwards_per_process_max = UINT64_MAX;
 static uint64_t smaller(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
+}
+
+static uint64_t divide_up(uint64_t total, uint64_t parts)
+{
+    return (total + parts - 1) / parts;
 }
 
 unsigned shares_count_workers(void)
@@ -48,11 +55,13 @@ struct share shares_get(unsigned worker, unsigned workers)
     bool is_default = !option_is_given(&gateway_options, &given.http.buffers_max);
     uint64_t buffers_least = is_default ? BUFFERS_DEFAULT_MIN : BUFFERS_SIZE_MIN;
     uint64_t requests = shares_divide(given.requests_max, 1, worker, workers);
-    uint64_t forwards = (smaller(connections, requests) + FORWARDS_PART - 1) / FORWARDS_PART;
+    uint64_t forwards =
+        smaller(divide_up(smaller(connections, requests), FORWARDS_PART), forwards_per_process_max);
     return (struct share){
         .connections = smaller(connections, connections_per_process_max),
         .requests = requests,
-        .forwards = smaller(forwards, forwards_per_process_max),
+        .forwards = forwards,
+        .forward_events = divide_up(forwards, FORWARD_EVENTS_PART),
         .buffers_size = shares_divide(given.http.buffers_max, buffers_least, worker, workers),
         .commands = shares_divide(given.queue_max, 1, worker, workers),
     };
@@ -65,7 +74,7 @@ static void raise_files_limit(unsigned workers)
     struct rlimit limit;
     uint64_t others = HTTP_RESERVE_MAX + FILES_OF_OWN;
     struct share share = shares_get(0, workers);
-    uint64_t needed = share.connections + share.forwards + others;
+    uint64_t needed = share.connections + share.forwards + share.forward_events + others;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) {
         return;
     }
@@ -76,10 +85,11 @@ static void raise_files_limit(unsigned workers)
         return;
     }
     if (given.forward != NULL) {
-        forwards_per_process_max = smaller(share.forwards, files / FORWARDS_PART);
-        others += forwards_per_process_max;
+        forwards_per_process_max = divide_up(files, FORWARD_FILES_PART);
+        share = shares_get(0, workers);
+        others += share.forwards + share.forward_events;
     } else { /* a reload may add the option */
-        forwards_per_process_max = FILES_OF_OWN / FORWARDS_PART;
+        forwards_per_process_max = FILES_OF_OWN / FORWARD_FILES_PART;
     }
     if (files < share.connections + others) {
         connections_per_process_max = files > others ? files - others : 1;

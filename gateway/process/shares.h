@@ -8,7 +8,7 @@
 
 struct share {
     uint64_t connections, requests, buffers_size, commands;
-    uint64_t forwards; /* of the requests */
+    uint64_t forwards, forward_events; /* of the requests */
 };
 
 /* The number that the option `workers` asks for, or 0 if its text is wrong. */

@@ -10,8 +10,10 @@
 
 #define PREFIX_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"
 #define LOOKUP_VALID_MS   1000 /* a restarted container may have another address */
-/* Of buffers-max. Other requests may use half of it for their bodies, so they still find room. */
-#define BODIES_PART 4
+/* Of buffers-max. Other requests may use half of it for their bodies, so they still find room.
+ * Likewise, uploads leave room for forms and webhooks. */
+#define BODIES_PART  3
+#define UPLOADS_PART 4
 
 /* ---- the rule ---- */
 
@@ -175,11 +177,12 @@ void forward_run(struct exchange *x)
 {
     struct http_server *s = x->http.server;
     const struct http_request *r = &x->http.request;
+    unsigned part = r->body.len > HTTP_BODY_SIZE_MAX ? UPLOADS_PART : BODIES_PART;
     if (x->refusal != PROBLEM_NONE) {
         x->problem = x->refusal;
         forward_page_send(x, problem_info(x->refusal)->status);
     } else if (r->body.len > HTTP_BODY_INLINE &&
-               s->bodies_size + r->content.capacity > s->limits.buffers_max / BODIES_PART) {
+               s->bodies_size + r->content.capacity > s->limits.buffers_max / part) {
         s->buffers_shed++;
         forward_page_send(x, 503);
     } else {

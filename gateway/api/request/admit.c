@@ -82,9 +82,8 @@ bool admit_request(struct exchange *x)
 
 void admit_forwarded(struct exchange *x, bool is_event)
 {
-    x->ticket.class = CLASS_FORWARD;
+    x->ticket.class = is_event ? CLASS_FORWARD_EVENTS : CLASS_FORWARD;
     x->ticket.route = (int)ROUTE_NUMBER_FORWARD;
-    x->ticket.is_event = is_event;
     identify(x);
     x->refusal = problem_of(
         admission_enter(&x->gateway->admission, &x->ticket, STR_LITERAL(""), x->http.started_ns));

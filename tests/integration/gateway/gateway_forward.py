@@ -81,9 +81,10 @@ def both_protocols(stage):
         yield wire
 
 
-def check_page(answer, status):
+def check_page(answer, status, heading=b"temporarily unavailable"):
     assert answer.status == status, (answer.status, answer.body)
-    assert answer.headers["content-type"].startswith("text/html") and b"temporarily unavailable" in answer.body
+    assert answer.headers["content-type"].startswith("text/html") and heading in answer.body
+    assert (b"reloads automatically" in answer.body) == ("refresh" in answer.headers)
     assert answer.headers["cache-control"] == "no-store" and "set-cookie" not in answer.headers
 
 
@@ -238,23 +239,27 @@ def test_a_client_that_stops_reading_loses_its_call(stage):
         wait_until_released(stage)
 
 
-def test_a_hanging_service_leaves_room_for_orders(stage):
+def test_a_hanging_service_leaves_room_for_orders_and_events(stage):
     stage.restart("--requests-max", "16", "--buffers-max", "8MiB", "--limit", "all any at-once 2")
     with contextlib.ExitStack() as stack:
         calls = []
 
-        def hang(source, body=b""):
-            stack.enter_context(stage.connect("public", source)).send(stage.request_bytes("POST", "/shop/", body))
+        def hang(source, body=b"", path="/shop/"):
+            stack.enter_context(stage.connect("public", source)).send(stage.request_bytes("POST", path, body))
             calls.append(Call())
 
         hang("127.0.0.1", CONTENT[:2 * MIB])
-        check_page(stage.call("POST", "/shop/", CONTENT[:2000]), 503)
-        hang("127.0.0.1")
-        check_page(stage.call("GET", "/shop/"), 429)
-        hang("127.0.0.2")
-        hang("127.0.0.3")
+        check_page(stage.call("POST", "/shop/", CONTENT[:70000]), 503)
+        for _ in range(3):
+            hang("127.0.0.1", CONTENT[:2000])
+        check_page(stage.call("GET", "/shop/"), 429, b"Please wait")
+        for host in range(2, 6):
+            hang(f"127.0.0.{host}")
+        for host, refusal in ((1, 429), (2, 503)):
+            hang(f"127.0.0.{host}", CONTENT[:4000], "/shop/events/stripe")
+            check_page(stage.call("POST", "/shop/events/stripe", {}), refusal)
         for number, wire in enumerate(both_protocols(stage)):
-            check_page(stage.call("GET", "/shop/", wire=wire), 503)
+            check_page(stage.call("GET", "/shop/", wire=wire), 503, b"Please wait")
             order = b'{"sale_id": "S", "lines": [{"sku": "A", "quantity": 1}]}'.ljust(2000)
             stage.expect(201, "POST", "/v1/orders", order, who="user:ann", key=f"beside-{number}", wire=wire)
         for call in calls:
@@ -272,16 +277,16 @@ def test_a_silent_service_times_out(stage):
     assert "refresh" not in answer.headers
 
 
-def test_limits_per_address_spare_events(stage):
-    for what in ("any", "forward"):
-        stage.restart("--limit", f"address {what} 1/h", "--limit", "all orders 1/h", "--trusted-proxies", "127.0.0.1")
+def test_rate_limits_spare_events(stage):
+    for who, what in (("address", "any"), ("address", "forward"), ("all", "forward")):
+        stage.restart("--limit", f"{who} {what} 1/h", "--limit", "all orders 1/h", "--trusted-proxies", "127.0.0.1")
         proxied = {"X-Forwarded-For": "192.0.2.1, 2001:db8::1"}
         for path in ("/shop/events/stripe", "/shop/sign-in", "/shop/events/stripe"):
             served = serve()
             stage.expect(200, "POST", path, {}, headers=proxied)
             assert served.result().fields["x-forwarded-for"] == "2001:db8::1"
         check_page(stage.call("POST", "/shop/sign-in", {}, headers=proxied), 429)
-        assert stage.place("S", what, what).status == 201
+        assert stage.place("S", who + what, who + what).status == 201
 
 
 def test_workers_finish_calls_across_reloads_and_a_stop(stage):
