@@ -395,6 +395,8 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     memory_uv_limit_writes(in->write_size);
     memory_uv_limit_drain(in->drain_size > 0 ? in->drain_size : SIZE_MAX);
     g->http.tls = in->tls;
+    const char *rule = in->respond != NULL ? "/shop/ http://127.0.0.1:1" : NULL;
+    CHECK(forward_parse_rule(&g->forward.rule, rule) == 0);
     memory_uv_offer();
     CHECK(connection_accept(l, CONNECTION_ACCEPTED) == 0);
     uv_tcp_t *tcp = memory_uv_tcp(0);
@@ -410,6 +412,12 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
          in->next != NULL && memory_uv_tcp(0) == tcp && (piece = in->next(in->ctx)).len > 0;) {
         memory_uv_give(tcp, piece.ptr, piece.len);
         settle(g);
+    }
+    while (in->respond != NULL && memory_uv_tcp(1) != NULL) {
+        struct str piece = in->respond(in->ctx);
+        memory_uv_give(memory_uv_tcp(1), piece.ptr, piece.len);
+        settle(g);
+        CHECK(piece.len > 0 || memory_uv_tcp(1) == NULL);
     }
     if (in->end && memory_uv_tcp(0) == tcp) {
         memory_uv_give(tcp, NULL, 0);

@@ -32,6 +32,8 @@ struct http_world_input {
     size_t (*piece)(void *ctx, size_t left);
     /* Further pieces, of a caller that reads the answer meanwhile: called until one is empty. May be NULL. */
     struct str (*next)(void *ctx);
+    /* The response of the service behind /shop/, in pieces: called until one is empty. NULL: nothing is forwarded. */
+    struct str (*respond)(void *ctx);
     void *ctx;
 };
 

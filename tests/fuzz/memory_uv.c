@@ -516,6 +516,12 @@ int uv_tcp_connect(uv_connect_t *request, uv_tcp_t *tcp, const struct sockaddr *
     return 0;
 }
 
+int uv_tcp_close_reset(uv_tcp_t *tcp, uv_close_cb cb)
+{
+    uv_close((uv_handle_t *)tcp, cb);
+    return 0;
+}
+
 int uv_fileno(const uv_handle_t *handle, uv_os_fd_t *fd)
 {
     (void)find(handle);
@@ -599,6 +605,12 @@ int uv_try_write(uv_stream_t *stream, const uv_buf_t buffers[], unsigned int cou
     return (int)total;
 }
 
+static void ignore_write_cb(uv_write_t *request, int status)
+{
+    (void)request;
+    (void)status;
+}
+
 int uv_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t buffers[], unsigned int count,
              uv_write_cb cb)
 {
@@ -616,7 +628,7 @@ int uv_write(uv_write_t *request, uv_stream_t *stream, const uv_buf_t buffers[],
         o->write_size += buffers[i].len;
     }
     o->write = request;
-    o->write_cb = cb;
+    o->write_cb = cb != NULL ? cb : ignore_write_cb;
     stream->write_queue_size = size;
     return 0;
 }

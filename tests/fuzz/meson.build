@@ -16,6 +16,7 @@ fuzz_targets = [
   ['checkpoint', [storage_dep, engine_test_dep, liblmdb], '2000', '1024', ['state.c']],
   ['command', [proto], '400000', '4096', []],
   ['copy', [storage_dep, libjansson], '2500', '1024', ['events.c']],
+  ['forward', [gateway_dep, server_dep, engine_test_dep], '4000', '512', http_world],
   ['frame', [proto], '400000', '4096', []],
   ['handshake', [net, libsodium], '400000', '512', []],
   ['host_files', [ctl_dep], '20000', '512', []],
