@@ -25,6 +25,7 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "net/client/sink_health.h"
 #include "relay/window.h"
 
 #define POLL_MS     50    /* between looks for new events, while there are none */
@@ -217,9 +218,13 @@ static void send_events(struct courier *c, uint64_t now_ms)
     }
 }
 
-/* Without this, a receiver that has stopped would go unnoticed until the next event. */
+/* Buyers need the checkout service before there is any event for it. Other receivers get no checks, which would fill their
+ * logs and wake those that run on demand. */
 static void check_idle_sink(struct courier *c, uint64_t now_ms)
 {
+    if (strcmp(name_of(c), SINK_CHECKOUT_NAME) != 0) {
+        return;
+    }
     if (window_in_flight(c->window) > 0 || c->backoff.tried.away) {
         c->check_ms = now_ms + CHECK_MS;
     } else if (now_ms >= c->check_ms) {

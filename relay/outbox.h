@@ -121,7 +121,7 @@ struct outbox_sink {
 int outbox_list_sinks(struct outbox *o, struct outbox_sink *sinks, size_t max);
 
 struct outbox_figures {
-    uint64_t pending; /* events behind the cursor, about: see docs/guides/events.md */
+    uint64_t pending; /* events behind the cursor, about: see docs/reference/metrics.md */
     double oldest_s;  /* age of the oldest of them */
     uint64_t undelivered[OUTBOX_DEAD + 1];
 };

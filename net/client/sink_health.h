@@ -4,6 +4,9 @@
 
 #include "net/client/cluster_health.h"
 
+/* The checkout service is recognized by this name of its webhook. */
+#define SINK_CHECKOUT_NAME "checkout"
+
 struct sink_health {
     const char *state;   /* "delivering", "refusing", "behind", "away" or "disabled" */
     const char *warning; /* words that follow the sink's name; NULL: none is needed */

@@ -79,6 +79,7 @@ foreach name, tests : {
     'test_failing_orders_do_not_block_others',
               'test_too_many_refusals', 'test_an_event_that_was_deleted'],
   'away': ['test_a_sink_that_is_away', 'test_retry_after_is_honoured', 'test_nobody_is_there_yet', 'test_gone'],
+  'idle': ['test_an_idle_receiver_stops'],
   'hangs': ['test_a_relay_that_hangs', 'test_a_long_answer_keeps_the_sink'],
   'crashes': ['test_killed_relays', 'test_postgres_restarts', 'test_a_restored_cluster',
               'test_a_database_that_cannot_be_written', 'test_new_shards'],

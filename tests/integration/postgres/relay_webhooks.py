@@ -168,22 +168,23 @@ def test_nobody_is_there_yet(outbox):
 
 
 def test_an_idle_receiver_stops(outbox):
-    """The relay notices without any event that one receiver stops and another starts. It sends them no request."""
+    """Without any event or request, the relay notices that the checkout service starts and stops. It leaves others alone."""
     def away():
         return outbox.sql("SELECT sink FROM holdfast.sink_status() WHERE trouble_ms IS NOT NULL").split()
-    stopping, port = Receiver(port=free_port()), free_port()
-    outbox.add_sink("stopping", stopping.url)
-    outbox.add_sink("starting", f"http://127.0.0.1:{port}/events")
+    other, port = Receiver(port=free_port()), free_port()
+    outbox.add_sink("other", other.url)
+    outbox.add_sink("checkout", f"http://127.0.0.1:{port}/events")
     relay = outbox.relay()
-    wait("one is unavailable", lambda: away() == ["starting"])
-    wait("the check has closed its connection", lambda: {c.fileno() for c in list(stopping.connections)} == {-1})
-    stopping.close()
-    starting = Receiver(port=port)
-    wait("the other one is unavailable", lambda: away() == ["stopping"])
-    wait("monitoring sees it", lambda: relay.metric("holdfast_outbox_away", sink="stopping") == 1)
-    assert not stopping.requests and not starting.requests
+    wait("it is unavailable", lambda: away() == ["checkout"])
+    service = Receiver(port=port)
+    wait("it is available", lambda: away() == [])
+    wait("the check has closed its connection", lambda: {c.fileno() for c in list(service.connections)} == {-1})
+    service.close()
+    wait("monitoring sees it stop", lambda: relay.metric("holdfast_outbox_away", sink="checkout") == 1)
+    assert not service.requests and not other.connections
+    service = Receiver(port=port)
     outbox.emit(10)
-    starting.wait_for(10)
+    service.wait_for(10)
 
 
 def test_one_event_gets_no_answer(outbox):

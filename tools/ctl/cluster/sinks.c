@@ -22,7 +22,7 @@ static Holdfast__Response *read_sinks(struct ctl *ctl, uint64_t timeout_ms)
 
 static bool is_checkout(const Holdfast__Sink *s)
 {
-    return strcmp(s->kind, "webhook") == 0 && strcmp(s->name, "checkout") == 0;
+    return strcmp(s->kind, "webhook") == 0 && strcmp(s->name, SINK_CHECKOUT_NAME) == 0;
 }
 
 enum refunder sinks_find_refunder(struct ctl *ctl)
