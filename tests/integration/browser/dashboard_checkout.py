@@ -31,11 +31,20 @@ def check_commands_without_service():
     assert "refund 18.00 EUR to the buyer through your payment platform\n" in said, said
 
 
+def check_names(origin):
+    for name, path, warns in (("checkout", "/orders", True), ("shop", "/events/holdfast", True),
+                              ("checkout", "/events/holdfast", False), ("shop", "/orders", False)):
+        said = DEMO.ctl("webhook", "add", name, origin + path).stderr
+        assert ("the checkout service" in said) == warns, (name, path, said)
+        ctl("webhook", "remove", name, "--yes")
+
+
 def check_stopped(driver):
     """No event is waiting, and scripts see a healthy cluster."""
     wait("status warns", lambda: "warning: the checkout service is unavailable" in DEMO.ctl("status").stderr)
     status = wait("JSON has the warning", lambda: (found := ctl("status"))["sink_warnings"] and found)
     assert status["status"] == "healthy" and "checkout" not in str(status["warnings"]), status
+    assert "s3cret" not in str(status), status
     resize(driver, 1440, "light")
     driver.get(ENVIRONMENT["HOLDFAST_ADMIN_URL"] + "/dashboard")
     field = driver.find_element(By.CSS_SELECTOR, ".key input")
@@ -74,7 +83,8 @@ def main():
         ctl("webhook", "add", "checkout-statistics", other.url)
         check_commands_without_service()
         port = free_port()
-        ctl("webhook", "add", "checkout", f"http://127.0.0.1:{port}/events/holdfast", "--type", "order.refunded")
+        check_names(f"http://127.0.0.1:{port}")
+        ctl("webhook", "add", "checkout", f"http://127.0.0.1:{port}/events/holdfast?key=s3cret", "--type", "order.refunded")
         check_stopped(driver)
         with WebhookServer(port=port):
             check_commands()

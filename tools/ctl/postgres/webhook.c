@@ -9,6 +9,7 @@
 #include "base/config/secret_file.h"
 #include "base/file.h"
 #include "net/client/cluster_health.h"
+#include "net/client/sink_health.h"
 #include "net/link/address.h"
 #include "net/webhook.h"
 #include "relay/probe.h"
@@ -157,6 +158,22 @@ static int origin_size(const char *url)
     return (int)(is_webhook(url) ? (size_t)(host - url) + strcspn(host, "/?#") : strlen(url));
 }
 
+/* With the wrong name, staff would refund buyers twice or not at all. */
+static void warn_of_checkout_name(const char *name, const char *url)
+{
+    bool has_name = strcmp(name, SINK_CHECKOUT_NAME) == 0;
+    bool has_path = strstr(url, "/events/holdfast") != NULL;
+    if (has_name && !has_path) {
+        ctl_say("warning: the name '%s' tells staff that the checkout service executes their "
+                "refunds; if this is another receiver, remove it and add it under another name",
+                name);
+    } else if (has_path && !has_name) {
+        ctl_say("warning: if this is the checkout service, remove it and add it under the name "
+                "'%s', or staff are told to make refunds that the service also makes",
+                SINK_CHECKOUT_NAME);
+    }
+}
+
 enum ctl_exit webhooks_add(struct ctl *ctl)
 {
     const char *name = ctl_text(ctl, "SINK"), *url = ctl_text(ctl, "URL");
@@ -206,7 +223,11 @@ enum ctl_exit webhooks_add(struct ctl *ctl)
     text_close(&types);
     text_close(&whole);
     (void)ctl_note(ctl, rv, AUDIT_WEBHOOK_ADD, name, "%.*s", origin_size(url), url);
-    return rv == CTL_OK && is_webhook(url) ? say_secret(ctl) : rv;
+    if (rv != CTL_OK || !is_webhook(url)) {
+        return rv;
+    }
+    warn_of_checkout_name(name, url);
+    return say_secret(ctl);
 }
 
 static int compare_names(const void *a, const void *b)
