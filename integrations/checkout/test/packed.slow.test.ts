@@ -12,7 +12,8 @@ import { parse } from "csv-parse/sync"
 import pg from "pg"
 import type { Browser, Page } from "playwright-core"
 import { AXE, axeFindings, launch, newPage } from "./support/browser.js"
-import { type Settings, Shop, until } from "./support/index.js"
+import { serveThroughGateway } from "./support/gateway.js"
+import { Shop, until } from "./support/index.js"
 import { assertAddsUp, ROLES, TEAM } from "./support/staff.js"
 import { workbook } from "./support/workbook.js"
 
@@ -36,23 +37,11 @@ async function install(cwd: string, name: string, ...options: string[]): Promise
     await run(cwd, "npm", "install", "--offline", "--cache", `${dir}/cache`, "--no-audit", ...options, path.join(dir, tarball))
 }
 
-/** As in a new installation, the service shares the sale page's origin. The gateway's port is known only once it runs. */
-async function serveThroughGateway(config: Settings): Promise<void> {
-    const { cluster } = shop, own = new URL(shop.url), url = `${cluster.url}/shop`, file = `${cluster.dir}/gateway.ini`
-    writeFileSync(file, `${readFileSync(file, "utf8").replaceAll(shop.url, url)}\nforward = /shop/ ${own.origin}\n`)
-    await cluster.kill("gateway")
-    await cluster.revive()
-    Object.assign(shop, { url })
-    shop.stripe.webhooks.url = `${url}/events/stripe`
-    shop.configure({ ...config, listen: own.host, trusted_proxies: ["127.0.0.1"] })
-    await shop.service.start()
-}
-
 before(async () => {
     await run(dir, path.join(INTEGRATIONS, "pack"))
     await install(dir, "checkout", "--global", "--prefix", `${dir}/local`)
     shop = await Shop.start({ program: `${dir}/local/bin/holdfast-checkout`, serve: false })
-    await serveThroughGateway({
+    await serveThroughGateway(shop, {
         ...ROLES,
         stripe: {
             countries: ["AT", "DE"],

@@ -5,8 +5,11 @@
  * The work of a request that finds no free place is queued, and a later request with the same key collects its result.
  */
 import { setTimeout as sleep } from "node:timers/promises"
+import { hasBacklog } from "./backlog.js"
 
 const PLACES = 48
+/** Less work makes the turns of the event loop shorter, so that waiting connections are accepted sooner. */
+const PLACES_WITH_BACKLOG = 2
 /** Further work is not queued, so its next request starts again. */
 const QUEUED_MAX = 20_000
 /** The gateway gives up on a forwarded request after 20 seconds. */
@@ -55,9 +58,11 @@ export class Admission<T> {
     }
 
     private startNext(): void {
-        if (this.running >= PLACES || this.queue.length === 0) return
-        this.running++
-        this.queue.shift()?.()
+        const places = hasBacklog() ? PLACES_WITH_BACKLOG : PLACES
+        while (this.running < places && this.queue.length > 0) {
+            this.running++
+            this.queue.shift()?.()
+        }
     }
 
     private forget(key: string, entry: Entry<T>): void {

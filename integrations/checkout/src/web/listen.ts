@@ -8,6 +8,7 @@ import type { Express } from "express"
 import type { Logger } from "pino"
 import { ConfigError } from "../config.js"
 import { messageOf } from "../errors.js"
+import { countConnection } from "./backlog.js"
 
 const TIMEOUTS = { headersTimeout: 15_000, requestTimeout: 30_000, keepAliveTimeout: 65_000 }
 const CERTIFICATE_POLL_MS = 2000
@@ -49,6 +50,7 @@ function httpsServer(app: Express, file: string, log: Logger): https.Server {
 export async function listen(app: Express, address: { host: string, port: number }, log: Logger, tlsFile?: string):
     Promise<http.Server> {
     const server = tlsFile ? httpsServer(app, tlsFile, log) : http.createServer(optionsFor(app), app)
+    server.on("connection", countConnection)
     await once(server.listen({ ...address, backlog: BACKLOG }), "listening")
     return server
 }

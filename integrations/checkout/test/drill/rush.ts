@@ -20,10 +20,12 @@ export async function rush(shop: Shop, buyers: number) {
     }))
     Object.assign(account, SLOW_STRIPE)
     const start = performance.now(), earlier = requests.length, seconds = () => Math.round((performance.now() - start) / 1000)
-    let waitingPages = 0
-    const checkouts = await Promise.all(links.map(async (link): Promise<Checkout> => {
+    let waitingPages = 0, slowestSeconds = 0
+    const checkouts = await Promise.all(links.map(async (link, number): Promise<Checkout> => {
+        const client = { "x-forwarded-for": `10.0.${number >> 8}.${number & 255}` }
         for (;;) {
-            const response = await shop.fetch(link)
+            const sentAt = seconds(), response = await shop.fetch(link, undefined, client)
+            slowestSeconds = Math.max(slowestSeconds, seconds() - sentAt)
             if (response.status !== 202) return sessions.get(path.basename(await locationOf(response)))
             waitingPages++
             await response.text()
@@ -38,5 +40,8 @@ export async function rush(shop: Shop, buyers: number) {
     }
     const allPaidSeconds = seconds()
     await shop.idle()
-    return { allAtStripeSeconds, allPaidSeconds, waitingPages, requests: requests.length - earlier, limited: account.limited }
+    return {
+        allAtStripeSeconds, allPaidSeconds, slowestSeconds, waitingPages, requests: requests.length - earlier,
+        limited: account.limited,
+    }
 }
