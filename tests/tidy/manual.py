@@ -26,7 +26,8 @@ COUNTS = {"planted bugs": "tests/planted/*/*.patch", "fuzz targets": "tests/fuzz
 FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['\"]?20\d\d-")
 # A redirection creates a file that every user can read, unless the umask was set.
 SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credential|tar|dump)\b)", re.IGNORECASE)
-WORDS_MAX = {"docs/guides/first-drop.md": 1500}  # Commands count too.
+# Commands and the bars of tables count too. Generated pages do not.
+GUIDE_WORDS_MAX, MANUAL_WORDS_MAX = 1500, 85000
 
 Line = tuple[str, str]  # The place as path:line, and the text.
 
@@ -106,9 +107,13 @@ def exposed_secrets(lines: list[Line]) -> Iterator[str]:
 
 
 def lengths(root: pathlib.Path) -> Iterator[str]:
-    for name, limit in WORDS_MAX.items():
-        if (root / name).exists() and (words := len((root / name).read_text().split())) > limit:
-            yield f"{name}:1: {words} words; shorten it to {limit}"
+    texts = {page.relative_to(root): page.read_text() for page in sorted(root.glob("docs/**/*.md"))}
+    words = {page: len(text.split()) for page, text in texts.items() if not text.startswith("<!-- Generated")}
+    for page, count in words.items():
+        if page.parent.name == "guides" and count > GUIDE_WORDS_MAX:
+            yield f"{page}:1: {count} words; shorten it to {GUIDE_WORDS_MAX}"
+    if (total := sum(words.values())) > MANUAL_WORDS_MAX:
+        yield f"docs/README.md:1: the manual has {total} written words; shorten it to {MANUAL_WORDS_MAX}"
 
 
 def main() -> int:
