@@ -24,7 +24,7 @@ class Failure(Exception):
 def newest_input(build: pathlib.Path) -> float:
     """When the last file changed that goes into the package."""
     installed = json.loads((build / "meson-info/intro-installed.json").read_text(encoding="utf-8"))
-    paths = [*map(pathlib.Path, installed), ROOT / "packaging", ROOT / "tools/package"]
+    paths = [*map(pathlib.Path, installed), ROOT / "packaging", ROOT / "tools/package", ROOT / "tools/site"]
     return max(file.stat().st_mtime for path in paths for file in [path, *path.rglob("*")] if file.exists())
 
 

@@ -20,6 +20,7 @@ test('operations-finds', python, args: [files('test_operations.py')], suite: 'ti
 # Paths, commands, counts and dates in the manual are up to date.
 test('manual', python, args: [files('manual.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 test('manual-finds', python, args: [files('test_manual.py')], suite: 'tidy')
+test('site', python, args: [files('site_output.py')], suite: 'tidy', timeout: 300)
 # The programs know every HOLDFAST_ variable, so that they warn only of others.
 test('variables', python, args: [files('variables.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 test('variables-finds', python, args: [files('test_variables.py')], suite: 'tidy')

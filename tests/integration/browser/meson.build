@@ -15,6 +15,7 @@ test('dashboard-checkout', needs, args: [in_browser, files('dashboard_checkout.p
   suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
 test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
   timeout: 300)
+test('manual-site', needs, args: [in_browser, files('manual_site.py')], suite: 'browser', timeout: 300)
 test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],
   suite: 'main', priority: 1, timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
 test('shop-6223a82', needs,

@@ -3,7 +3,7 @@ import js from "@eslint/js";
 import globals from "globals";
 import typescript from "typescript-eslint";
 
-const PAGES = ["gateway/pages/**"];
+const PAGES = ["gateway/pages/**", "tools/site/theme/**"];
 
 export default [
     js.configs.recommended,
