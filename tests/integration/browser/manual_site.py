@@ -1,0 +1,83 @@
+"""The manual's site, opened from the disk: its search answers common questions, and its pages fit a phone and pass axe.
+
+    manual_site.py [NAME …]        only the tests with these names
+"""
+import pathlib
+import subprocess
+import sys
+import tempfile
+
+from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
+
+import harness
+import axe
+from buyers import browser
+from dashboard import resize
+from processes import wait
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+# The page that must be among the first three results.
+QUESTIONS = {
+    "How do I replace a failed node?": "operations/membership.html",
+    "the disk is full": "operations/disk-full.html",
+    "renew the certificate": "operations/https.html",
+    "verify a webhook's signature": "guides/events.html",
+    "upload tracking numbers": "guides/staff-page.html",
+    "IDEMPOTENCY_KEY_REUSED": "reference/problems.html",
+    "--drain-timeout": "reference/options.html",
+    "holdfast_persist_lag_seconds": "reference/metrics.html",
+    "kuberne": "operations/kubernetes.html",
+}
+
+
+def results(driver):
+    return driver.find_elements(By.CSS_SELECTOR, "#results a")
+
+
+def type_query(driver, text):
+    field = driver.find_element(By.NAME, "q")
+    field.clear()
+    field.send_keys(text)
+
+
+def test_search_from_a_page(driver, site):
+    driver.get(f"{site}/guides/kits.html")
+    type_query(driver, "backup" + Keys.ENTER)
+    wait("results", lambda: results(driver))
+    heading = results(driver)[0].text.rpartition(" › ")[2]
+    results(driver)[0].click()
+    assert driver.find_element(By.CSS_SELECTOR, ":target").text.startswith(heading)
+    assert not (errors := driver.get_log("browser")), errors
+
+
+def test_questions(driver, site):
+    driver.get(f"{site}/search.html")
+    for question, page in QUESTIONS.items():
+        type_query(driver, question)
+        first = [link.get_dom_attribute("href") for link in results(driver)[:3]]
+        assert any(url.startswith(page) for url in first), (question, first)
+
+
+def test_queries_are_text(driver, site):
+    driver.get(f"{site}/search.html")
+    for query in "<qqq zzz=qqq>", "qqq:^~+*", "the":
+        type_query(driver, query)
+        assert driver.find_element(By.CSS_SELECTOR, "[role=status]").text == f"Nothing was found for “{query}”"
+        assert not results(driver)
+
+
+def test_sizes(driver, site):
+    for page in "concepts.html", "operations/deploy.html", "search.html?q=refund":
+        driver.get(f"{site}/{page}")
+        assert driver.execute_script("return [...document.images].every(image => image.naturalWidth > 0)")
+        for width, theme in (360, "dark"), (1440, "light"):
+            resize(driver, width, theme)
+            assert driver.execute_script("return document.documentElement.scrollWidth <= innerWidth"), (page, width)
+            assert not (found := axe.is_there() and axe.findings(driver)), (page, width, found)
+
+
+if __name__ == "__main__":
+    with tempfile.TemporaryDirectory() as folder, browser() as chromium:
+        subprocess.run(["/usr/bin/mkdocs", "build", "-f", ROOT / "tools/site/mkdocs.yml", "-d", folder], check=True)
+        harness.run_tests(globals(), chromium, pathlib.Path(folder).as_uri(), names=sys.argv[1:])
