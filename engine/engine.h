@@ -4,7 +4,7 @@
  * Pure: no I/O, no clock, no randomness, no floats, no threads, and after COMMAND_INIT no
  * allocation but from memory reserved there. Two engines that applied the same batches at the same
  * indexes are equal, byte for byte in what a checkpoint holds, and so are their digests.
- * docs/internals/adr/0002 tells why.
+ * docs/internals/design/engine.md tells why.
  *
  * What it owns: every business decision. What it refuses: to know who asks (the gateway
  * authenticates), how a batch got here (raft/), where it is stored (storage/).

@@ -1,5 +1,6 @@
 /* credential: who a process or a person is, and the key that proves it. The key is derived from the cluster's root key
- * and the name, so nodes, which alone have the root key, can check it without a list. docs/internals/adr/0005 */
+ * and the name, so nodes, which alone have the root key, can check it without a list.
+ * docs/internals/design/security.md */
 #ifndef PROTO_CREDENTIAL_H
 #define PROTO_CREDENTIAL_H
 

@@ -1,12 +1,13 @@
 /* format: the one number that says what the nodes of a cluster may send each other and write down.
  *
  * Every container has a version of its own (link, log segment, batch, checkpoint, snapshot,
- * identity: docs/internals/adr/0019 lists them). The format bundles what all members must understand alike:
- * kinds of commands and their meaning, record types, kinds of Raft messages, layout of the state. A
- * program reads FORMAT_OLDEST to FORMAT_NEWEST; it may propose, and send to other nodes, only what
- * belongs to the format in force, which stands in the replicated state (engine_format) and is
- * raised only when every member can read the new one. So a new format is read one release before it
- * is written, and a node can go back to the release before as long as the format was not raised.
+ * identity: docs/internals/design/engine.md lists them). The format bundles what all members
+ * must understand alike: kinds of commands and their meaning, record types, kinds of Raft
+ * messages, layout of the state. A program reads FORMAT_OLDEST to FORMAT_NEWEST; it may propose,
+ * and send to other nodes, only what belongs to the format in force, which stands in the
+ * replicated state (engine_format) and is raised only when every member can read the new one. So
+ * a new format is read one release before it is written, and a node can go back to the release
+ * before as long as the format was not raised.
  *
  * A member that cannot read the format in force is refused by the others when they connect
  * (raft/transport.h), and refuses its own data when it starts. */

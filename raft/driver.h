@@ -2,8 +2,9 @@
  * loop.
  *
  * What it owns: the consensus core (raft_step of libraft), the order in which the core's updates
- * are carried out, the guards against the core's bugs (docs/internals/adr/0003), the log cache, requests that
- * wait for commit, the rounds of linearizable reads, what is known of the committed configuration.
+ * are carried out, the guards against the core's bugs (docs/internals/design/replication.md), the
+ * log cache, requests that wait for commit, the rounds of linearizable reads, what is known of the
+ * committed configuration.
  * What it refuses: to know disks, sockets, threads and clocks. Those are behind struct
  * driver_effects, which replica.c fills with the real things and tests/sim with simulated ones.
  *
@@ -84,8 +85,7 @@ struct driver_config {
     uint64_t catch_up_log_size;
     uint32_t apply_size_max; /* 0: DRIVER_APPLY_SIZE_MAX */
     bool quick_failover;     /* see driver_peer_disconnected */
-    bool
-        refilling; /* its disk was lost: no votes until it has caught up (docs/internals/adr/0010) */
+    bool refilling; /* its disk was lost: no votes until it has caught up (driver_refill.c) */
 };
 
 #define DRIVER_TICK_MS 50u /* of a leader: heartbeats */
@@ -136,7 +136,8 @@ int driver_start(struct driver *d, uint64_t now_ms, uint64_t term, uint64_t vote
 /* A node that refills, has nothing, and that no leader has called: it may be of a new cluster. */
 bool driver_is_blank(const struct driver *d);
 /* A blank node begins a new cluster with these members, and votes from now on. The caller knows that
- * no member has data; term: the newest that any of them is in (docs/internals/adr/0010). */
+ * no member has data; term: the newest that any of them is in
+ * (docs/internals/design/replication.md). */
 void driver_found(struct driver *d, uint64_t now_ms, uint64_t term,
                   const struct membership *bootstrap);
 
@@ -173,9 +174,10 @@ uint64_t driver_successor(const struct driver *d);
 void driver_set_willing(struct driver *d, uint64_t now_ms, bool willing);
 bool driver_peer_is_unwilling(const struct driver *d, uint64_t id);
 
-/* Proposes a configuration: see raft/replica.h, docs/internals/adr/0012. The change is done when the
- * committed configuration says so. A promotion that is refused as REPLICA_REFUSAL_LAGGARD has asked
- * the member for a sign of life, so that asking again soon helps. */
+/* Proposes a configuration: see raft/replica.h, docs/internals/design/replication.md. The change is
+ * done when the committed configuration says so. A promotion that is refused as
+ * REPLICA_REFUSAL_LAGGARD has asked the member for a sign of life, so that asking again soon
+ * helps. */
 enum replica_status driver_add(struct driver *d, uint64_t now_ms,
                                const struct replica_member *member, enum replica_refusal *why);
 enum replica_status driver_assign(struct driver *d, uint64_t now_ms, uint64_t id,

@@ -19,14 +19,13 @@
 #include "raft/log_cache.h"
 #include "raft/read_index.h"
 
-/* The guards that a test may switch off. N1..N9 are the core's bugs as numbered in docs/internals/adr/0003.
- */
+/* The guards that a test may switch off. N1 to N14 are the core's bugs; see each guard. */
 enum driver_guard {
     DRIVER_GUARD_CHANGE_FIRST = 1u << 0,     /* N1 */
     DRIVER_GUARD_COMMIT_MONOTONIC = 1u << 1, /* N2 */
     DRIVER_GUARD_STALE_RESULT = 1u << 2,     /* N3 */
     DRIVER_GUARD_REANCHOR = 1u << 3,         /* N5 */
-    DRIVER_GUARD_CHANGE_TERM = 1u << 4,      /* N7, and the rules of docs/internals/adr/0012 */
+    DRIVER_GUARD_CHANGE_TERM = 1u << 4,      /* N7, and the rules of driver_change.c */
     DRIVER_GUARD_INSTALL_BUSY = 1u << 5,     /* N9 and guard 6 */
     DRIVER_GUARD_SNAPSHOT_STORED = 1u << 6,  /* guard 7 */
     DRIVER_GUARD_NOOP = 1u << 7,             /* guard 8 */

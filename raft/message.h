@@ -35,11 +35,12 @@ enum message_kind {
     MESSAGE_READ = 16,
     MESSAGE_READ_ACK = 17,
     /* Of a member that lost its disk: is the sender's leader followed by a majority of the others?
-     * seq is the asker's own, index the last entry of the leader (answer only). docs/internals/adr/0010 */
+     * seq is the asker's own, index the last entry of the leader (answer only).
+     * docs/internals/design/replication.md */
     MESSAGE_REFILL = 18,
     MESSAGE_REFILL_ACK = 19,
     /* "You are no member": index is that of the committed configuration that says so.
-     * docs/internals/adr/0012 */
+     * docs/internals/design/replication.md */
     MESSAGE_REMOVED = 20,
     MESSAGE_WILLING = 21, /* seq 0: the sender does not want to lead; 1: it does (again) */
     /* Of the transport; never leave it. Liveness of an idle connection, and who calls: */

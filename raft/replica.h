@@ -69,7 +69,7 @@ struct replica_ticket {
     uint8_t data[REPLICA_TICKET_SIZE_MAX];
 };
 
-/* A node's clocks, read together (docs/internals/adr/0008). */
+/* A node's clocks, read together (docs/internals/design/replication.md). */
 struct replica_clock {
     uint64_t monotonic_ns; /* > 0; 0 in a message: it carries no clocks */
     uint64_t wall_ms;
@@ -108,13 +108,15 @@ struct replica_hooks {
     void (*removed)(void *ctx);
     /* Twice a second each peer is asked for its clocks, over the link that entries take: clock_read
      * fills what this node answers, clock_sample gets what a peer did. The replica reads nothing
-     * out of them. NULL: no clocks are told, or none are wanted. docs/internals/adr/0008 */
+     * out of them. NULL: no clocks are told, or none are wanted.
+     * docs/internals/design/replication.md */
     void (*clock_read)(void *ctx, struct replica_clock *clock);
     void (*clock_sample)(void *ctx, uint64_t from_id, const struct replica_clock *clock,
                          uint64_t sent_ns, uint64_t received_ns);
 };
 
-/* What a node knows of its own past. The server remembers it durably (docs/internals/adr/0010). */
+/* What a node knows of its own past. The server remembers it durably
+ * (docs/internals/design/replication.md). */
 enum replica_start {
     REPLICA_MEMBER, /* it has a log: one that is missing or empty was lost, and is refused */
     REPLICA_NEW,    /* of a new cluster: an empty log begins with the bootstrap list */
@@ -166,7 +168,7 @@ bool replica_log_is_empty(const struct replica *r);
 bool replica_is_blank(const struct replica *r);
 /* A blank node begins a new cluster with these members, as each of them does with the same list.
  * Only when every member was heard and none has data; term: the newest that any of them is in
- * (docs/internals/adr/0010). hooks.settled follows. */
+ * (docs/internals/design/replication.md). hooks.settled follows. */
 void replica_found(struct replica *r, const struct replica_member *members, size_t count,
                    uint64_t term);
 
@@ -275,7 +277,7 @@ uint64_t replica_log_age_ms(const struct replica *r);
 /* One change of the configuration at a time, on a ready leader; REPLICA_REFUSED and *why otherwise.
  * REPLICA_OK: proposed; replica_get_info shows the newest configuration and whether it is
  * committed. A new member joins as a standby (or spare) and is made a voter once it has caught up;
- * it must be running, started as REPLICA_REFILL. docs/internals/adr/0012 */
+ * it must be running, started as REPLICA_REFILL. docs/internals/design/replication.md */
 enum replica_status replica_member_add(struct replica *r, const struct replica_member *member,
                                        enum replica_refusal *why);
 enum replica_status replica_member_assign(struct replica *r, uint64_t id,

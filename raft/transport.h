@@ -49,7 +49,7 @@ struct transport_callbacks {
     void (*stranger)(void *ctx, uint64_t id, const char *address);
     /* Each ping that is answered is a sample of the peer's clocks: asked at sent_ns, told at
      * received_ns, both on our monotonic clock. clock_read fills what our own answers carry (zeroed
-     * before). Either may be NULL. docs/internals/adr/0008 */
+     * before). Either may be NULL. docs/internals/design/replication.md */
     void (*clock_read)(void *ctx, struct replica_clock *clock);
     void (*clock_sample)(void *ctx, uint64_t id, const struct replica_clock *clock,
                          uint64_t sent_ns, uint64_t received_ns);

@@ -1,4 +1,5 @@
-/* shared_memory: memory that the workers of a gateway have in common. docs/internals/adr/0072
+/* shared_memory: memory that the workers of a gateway have in common.
+ * docs/internals/design/gateway.md
  *
  * It is mapped before the first fork, so it has the same address in every worker. A single process uses the same code.
  * A worker can be killed at any instruction, and must not leave anything behind that blocks or misleads the others. */

@@ -1,4 +1,5 @@
-/* shared_state: what makes several workers one gateway to its clients. docs/internals/adr/0072
+/* shared_state: what makes several workers one gateway to its clients.
+ * docs/internals/design/gateway.md
  *
  * Each part is a mapping of its own (shared_memory.h). A single process uses them in the same way. */
 #ifndef GATEWAY_SHARED_STATE_H

@@ -1,7 +1,8 @@
 /* socket_batch: receives from and sends to many sockets with one system call.
  *
  * Why: to enter the kernel and come back costs as much as what it does there for a small message,
- * and more on many virtual machines. io_uring takes a list of what is to be done (docs/internals/adr/0009).
+ * and more on many virtual machines. io_uring takes a list of what is to be done
+ * (docs/internals/design/gateway.md).
  *
  * What it refuses: to wait. Each call is done as with MSG_DONTWAIT, and all are over on return.
  *

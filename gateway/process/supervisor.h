@@ -1,4 +1,5 @@
-/* supervisor: the first process of a gateway with several workers. It answers no request. docs/internals/adr/0072 */
+/* supervisor: the first process of a gateway with several workers. It answers no request.
+ * docs/internals/design/gateway.md */
 #ifndef GATEWAY_PROCESS_SUPERVISOR_H
 #define GATEWAY_PROCESS_SUPERVISOR_H
 

@@ -1,5 +1,5 @@
 /* client_shared: makes the clients of several processes act as one. They belong to the same cluster, and no read of one
- * is older than what another has shown (client_show_index). docs/internals/adr/0072 */
+ * is older than what another has shown (client_show_index). docs/internals/design/gateway.md */
 #ifndef NET_CLIENT_SHARED_H
 #define NET_CLIENT_SHARED_H
 

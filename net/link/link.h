@@ -2,10 +2,10 @@
  *
  * Both ports of a node speak it: Raft messages between nodes, and the node protocol between
  * gateway, CLI and nodes. What it owns: the socket, the handshake, framing, the bounded output
- * queue. What it refuses: to interpret a frame, to reconnect by itself, to encrypt.
+ * queue. What it refuses: to interpret a frame, to reconnect by itself.
  *
  * Handshake (mutual challenge and response; both sides prove that they hold the cluster key before
- * either looks at a frame; see docs/internals/adr/0005):
+ * either looks at a frame; see docs/internals/design/security.md):
  *     client: magic "HFLK", version range, service, cluster id, own id, 32-byte nonce
  *     server: the same of its own, chosen version, MAC over both hellos
  *     client: MAC over both hellos with the other direction's label

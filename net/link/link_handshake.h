@@ -1,5 +1,5 @@
 /* link_handshake: the three messages that open a link, as bytes. Pure: no socket, no clock; nonces
- * are an argument. docs/internals/adr/0005 gives the reasons.
+ * are an argument. link_handshake.c gives the reasons.
  *
  *     client → server: hello(client)
  *     server → client: hello(server), MAC(key, "server", hello(client), hello(server))

@@ -68,7 +68,8 @@ struct command_ack {
     uint64_t sequence; /* all events of the shard up to this one are in PostgreSQL */
 };
 
-/* On whose behalf it is done: what the node that took the command knows of its sender. docs/internals/adr/0005 */
+/* On whose behalf it is done: what the node that took the command knows of its sender.
+ * docs/internals/design/security.md */
 struct command_author {
     struct str credential; /* that the sender proved; empty: it has the cluster's key */
     struct str person;     /* whom the sender names, if it may, or whose credential it is */

@@ -8,7 +8,7 @@
 
 #include "proto/refusals.h"
 
-/* "SOLD_OUT" and so on: the upper-case code of conventions.md. "UNKNOWN" for what is no result. */
+/* "SOLD_OUT" and so on: the code in proto/problem/refusals.py. "UNKNOWN" for what is no result. */
 const char *result_code(enum result r);
 /* Nothing happened, and no answer is kept: the same command may succeed later. */
 bool result_is_try_again(enum result r);

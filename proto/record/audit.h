@@ -1,4 +1,5 @@
-/* audit: what the audit log says was done, and what came of it, with the names that people see. docs/internals/adr/0005 */
+/* audit: what the audit log says was done, and what came of it, with the names that people see.
+ * docs/internals/design/security.md */
 #ifndef PROTO_AUDIT_H
 #define PROTO_AUDIT_H
 

@@ -1,4 +1,5 @@
-/* held_back: the units of orders that a restore has lost, as the stock ledger records them. docs/internals/adr/0070
+/* held_back: the units of orders that a restore has lost, as the stock ledger records them.
+ * docs/internals/design/backups.md
  *
  * The state machine has no figure for these units, but they are on the shelf until they are shipped. So everything that
  * sends a count treats them as sold units, by the rules here. Two kinds of ledger entries give their number:

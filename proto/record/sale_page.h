@@ -1,5 +1,5 @@
 /* sale_page: what a shop says on the page of a sale: its name, pictures, colour and links. One row a field: the command, the
- * state, answers over HTTP and holdfastctl go through this list. docs/internals/adr/0056
+ * state, answers over HTTP and holdfastctl go through this list. docs/internals/design/checkout.md
  *
  * Wire and storage values: a field keeps its place, and new ones come last. */
 #ifndef PROTO_SALE_PAGE_H

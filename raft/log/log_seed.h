@@ -2,7 +2,8 @@
  *
  * A restored node starts from a checkpoint whose position no log on this machine holds. Its log
  * must say where it goes on, and which term the node is in: without that it would be taken for one
- * that was lost (and it would be right: docs/internals/adr/0010). Offline: no node runs on the directory. */
+ * that was lost (and it would be right: docs/internals/design/replication.md). Offline: no node
+ * runs on the directory. */
 #ifndef RAFT_LOG_SEED_H
 #define RAFT_LOG_SEED_H
 

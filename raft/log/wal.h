@@ -13,8 +13,9 @@
  * code 74: after a failed write nobody knows what is on disk, and the peers can go on without us. A
  * disk that stands still does not block the loop: wal_write_age_ms tells how long it has been
  * silent, so that a leader can hand over in time, and after write_deadline_ms the process ends,
- * exit code 74 too (docs/internals/adr/0014). Meanwhile the queue grows up to WAL_QUEUE_SIZE_MAX; then
- * wal_append blocks the loop. Callers refuse new work long before, by wal_queued_bytes.
+ * exit code 74 too (docs/internals/design/storage.md). Meanwhile the queue grows up to
+ * WAL_QUEUE_SIZE_MAX; then wal_append blocks the loop. Callers refuse new work long before, by
+ * wal_queued_bytes.
  *
  * All functions are called on the loop's thread. Format and recovery: wal_core.h. */
 #ifndef RAFT_WAL_H

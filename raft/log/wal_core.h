@@ -11,9 +11,9 @@
  *     wal_core_write                     carry it out; durable on return
  *     wal_core_trim                      recycle segments that are no longer needed
  *
- * On disk (wal_format.h, docs/internals/adr/0004): segments "<number>.wal" of equal size, pre-zeroed and
- * recycled; in them a header, then writes, each of which carries its place in the order of all
- * writes.
+ * On disk (wal_format.h, docs/internals/design/storage.md): segments "<number>.wal" of equal size,
+ * pre-zeroed and recycled; in them a header, then writes, each of which carries its place in the
+ * order of all writes.
  *
  * Invariants:
  *   1. One write at a time, in order of sequence: when n+1 was issued, n was durable.
@@ -32,7 +32,7 @@
  * Not detectable (as in any log): the very last write before a crash, when what damaged it left
  * whole sectors (or a disk lied and lost it): it looks like a crash in the middle of it. After a
  * clean stop the last write is a mark that nobody needs (wal_core_mark), so nothing is out of
- * sight (docs/internals/adr/0014). */
+ * sight (docs/internals/design/storage.md). */
 #ifndef RAFT_WAL_CORE_H
 #define RAFT_WAL_CORE_H
 

@@ -2,7 +2,7 @@
  *
  * Why: most writes of the log are ordinary ones, into a segment that is there. A thread for them
  * costs two changes of thread for each, on the way to every answer. io_uring needs none
- * (docs/internals/adr/0004).
+ * (docs/internals/design/storage.md).
  *
  * What it owns: a ring, and what of the write is not on the disk yet. What it refuses: a second
  * write at once (wal_core.h, invariant 1); anything but writing.

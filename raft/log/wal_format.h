@@ -1,4 +1,5 @@
-/* wal_format: the bytes of the write-ahead log on disk. Little-endian, no padding; docs/internals/adr/0004.
+/* wal_format: the bytes of the write-ahead log on disk. Little-endian, no padding;
+ * docs/internals/design/storage.md.
  *
  * A segment: one WAL_BLOCK_SIZE with its header, then writes back to back, each beginning at a
  * multiple of WAL_BLOCK_SIZE. A write: one header of 64 bytes, `count` records (record.h), zeros up

@@ -1,4 +1,5 @@
-/* clock_peers: how this node's clocks stand to those of the other voters. docs/internals/adr/0008.
+/* clock_peers: how this node's clocks stand to those of the other voters.
+ * docs/internals/design/replication.md.
  *
  * What it owns: the samples of each voter's clocks, and what follows from them:
  *   - the steady clock: this node's monotonic clock, corrected to the pace of a majority's;

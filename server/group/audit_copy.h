@@ -1,4 +1,5 @@
-/* audit_copy: the leader copies new entries of the audit log to the first PostgreSQL server. docs/internals/adr/0005
+/* audit_copy: the leader copies new entries of the audit log to the first PostgreSQL server.
+ * docs/internals/design/security.md
  *
  * What it owns: whose turn it is, and when. What it refuses: to keep an account of what was copied: PostgreSQL knows
  * (storage/postgres/writer/audit_writer.h).

@@ -2,8 +2,8 @@
  *
  * Why: a checkpoint costs its node processor time, and its disk one large sync. When all nodes took
  * theirs in the same second, and as fast as they could, a rush came nearly to a stand
- * (docs/internals/adr/0007). So the nodes take turns, and each spreads its own over some seconds: the
- * majority is always free of it.
+ * (docs/internals/design/storage.md). So the nodes take turns, and each spreads its own over some
+ * seconds: the majority is always free of it.
  *
  * Nothing is said between the nodes. Their wall clocks agree well enough: time is cut into
  * intervals, and each member's begin at an offset of its own. What is counted in entries and bytes

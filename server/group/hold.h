@@ -1,4 +1,5 @@
-/* hold: a restored cluster sells nothing until its losses are settled. docs/internals/adr/0070
+/* hold: a restored cluster sells nothing until its losses are settled.
+ * docs/internals/design/backups.md
  *
  * What it owns: what the leader of a cluster that is on hold (engine_is_on_hold) may put into the log. What it refuses:
  * to change any rule of the state machine, so that the hold works in every data format.

@@ -1,7 +1,7 @@
 /* recalls: orders that left memory come back from PostgreSQL, because a command is about them.
  *
  * What it owns: which orders are being read and proposed. What it refuses: to hold a command back:
- * whoever sent it sends it again (docs/internals/adr/0040).
+ * whoever sent it sends it again (docs/internals/design/postgresql.md).
  *
  * Happy path: a command was answered RESULT_ARCHIVED → recalls_answer: BUSY, and the order is wanted →
  * recalls_turn asks the archive → COMMAND_ORDER_RECALL is proposed → the command comes again and finds

@@ -14,7 +14,8 @@
  * more were here lately, queued or in flight) when half as many have gathered, when it is full, or
  * SUBMIT_PACE_NS after the one before, whichever is first: each batch costs a synced write and some
  * messages on every node however small it is, and fewer of them answer a crowd sooner; with half of
- * the crowd in each, one half is being answered while the other is carried out (docs/internals/adr/0011).
+ * the crowd in each, one half is being answered while the other is carried out
+ * (docs/internals/design/replication.md).
  *
  * Failure modes: all batches are full: submit_queue_add returns false (busy). Leadership lost:
  * what was not proposed is NOT_LEADER, what was is OUTCOME_UNKNOWN. */

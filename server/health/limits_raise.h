@@ -9,7 +9,7 @@
  * all replicas at the same place of the log.
  *
  * Failure modes: a member that does not answer, or whose program does not know of this, keeps the limits where
- * they are: holdfastctl status names it. docs/internals/adr/0002. */
+ * they are: holdfastctl status names it. docs/internals/design/engine.md. */
 #ifndef SERVER_LIMITS_RAISE_H
 #define SERVER_LIMITS_RAISE_H
 

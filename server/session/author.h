@@ -1,4 +1,4 @@
-/* author: whom the audit log names for what comes over a link (docs/internals/adr/0005).
+/* author: whom the audit log names for what comes over a link (docs/internals/design/security.md).
  *
  * What the sender has proved counts: its credential, and the address. What it says of the person whom it acts for counts
  * only if it has an admin's credential, the cluster's key or that of a node, which passes on what it was told. */

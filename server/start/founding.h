@@ -1,11 +1,11 @@
-/* founding: how a cluster begins (docs/internals/adr/0010).
+/* founding: how a cluster begins (docs/internals/design/replication.md).
  *
  * A node with an empty data directory does not know whether it is to begin a cluster, to join one,
  * or was a member and lost its disk. Until it does it *waits*: it refills as far as raft/ is
  * concerned (no vote, no election), asks every member of its own list how it is, and says in log,
  * status and metrics what it waits for.
  *
- *     a member has data, or a leader calls   → this node is filled (docs/internals/adr/0010)
+ *     a member has data, or a leader calls   → this node is filled
  *     every member was heard, none has data, and one was told to begin → it founds: its log gets the
  *                                              first entry, and it votes
  *

@@ -1,4 +1,5 @@
-/* founding_rule: when nodes without data may begin a cluster (docs/internals/adr/0010).
+/* founding_rule: when nodes without data may begin a cluster
+ * (docs/internals/design/replication.md).
  *
  * The rule: a node is a founding member only after every other member of its list has said that it
  * has nothing, or no more than the first entry of this very cluster. So whatever was acknowledged

@@ -7,12 +7,13 @@
  * "refilling", and the node would vote. DIR/lock
  * is held for the life of the process, so that two processes never share a directory.
  *
- * A further line says what the node still lacks (docs/internals/adr/0010). `state waiting`: it has
- * nothing and knows of no cluster; `state told`: the same, and --new-cluster was given; `state new`:
- * it begins a new cluster, and its first log is not durable yet; `state refilling`: it may have been
- * a member once and must catch up before it votes. The line goes when the log is whole. It is
- * written before the log is, so that a crash in between does not forget it. `state removed`: it is no
- * member any more, and its data must not come back (docs/internals/adr/0012). */
+ * A further line says what the node still lacks (docs/internals/design/replication.md). `state
+ * waiting`: it has nothing and knows of no cluster; `state told`: the same, and --new-cluster
+ * was given; `state new`: it begins a new cluster, and its first log is not durable yet; `state
+ * refilling`: it may have been a member once and must catch up before it votes. The line goes
+ * when the log is whole. It is written before the log is, so that a crash in between does not
+ * forget it. `state removed`: it is no member any more, and its data must not come back
+ * (docs/internals/design/replication.md). */
 #ifndef SERVER_IDENTITY_H
 #define SERVER_IDENTITY_H
 

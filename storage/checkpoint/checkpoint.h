@@ -64,9 +64,9 @@ struct checkpoint_config {
 struct checkpoint;
 
 /* Opens or creates, removes what an unfinished install or switch left, and judges the structure of
- * the file before LMDB, which trusts its pages, follows them (docs/internals/adr/0014); the content of each
- * block is judged by whoever reads it. Blocking. Returns 0, or -1 after logging what is wrong
- * and what to do. */
+ * the file before LMDB, which trusts its pages, follows them (docs/internals/design/storage.md);
+ * the content of each block is judged by whoever reads it. Blocking. Returns 0, or -1 after logging
+ * what is wrong and what to do. */
 int checkpoint_open(const struct checkpoint_config *config, struct checkpoint **c);
 /* After an open without a loop, on another thread perhaps: until now it could only be read.
  * Loop. */
@@ -121,8 +121,8 @@ void checkpoint_flush(struct checkpoint *c);
 /* The digest, when begin could not know it yet; before end. */
 void checkpoint_set_digest(struct checkpoint *c, uint64_t digest);
 /* No more blocks: commit, or give up (blocks that still come are dropped). done follows. A commit
- * leaves the disk to others most of the time, for up to ten seconds (docs/internals/adr/0007), unless
- * somebody waits for it. */
+ * leaves the disk to others most of the time, for up to ten seconds
+ * (docs/internals/design/storage.md), unless somebody waits for it. */
 void checkpoint_end(struct checkpoint *c);
 void checkpoint_cancel(struct checkpoint *c);
 /* Somebody waits for the one under way, ended or not. */

@@ -51,7 +51,7 @@ const char *checkpoint_advice(int error);
 /* Says in the meta database whose this is. Returns an LMDB error. */
 int checkpoint_env_write_owner(struct checkpoint_env *e, MDB_txn *txn,
                                const struct checkpoint_owner *owner);
-/* 0, also when the environment does not say (none was written before ADR 0014), or -1 after
+/* 0, also when the environment does not say (older checkpoints have no owner), or -1 after
  * logging. */
 int checkpoint_env_check_owner(struct checkpoint_env *e, MDB_txn *txn,
                                const struct checkpoint_owner *owner);

@@ -5,7 +5,7 @@
  * by which every recovery is judged: it must find exactly what completed writes say, or that and
  * the one write that was under way at the crash, whole. On a disk with damage it may refuse; and
  * where the damage is in the very last write before a crash it may leave that one out
- * (docs/internals/adr/0014). */
+ * (docs/internals/design/storage.md). */
 #ifndef TESTS_SIM_SIM_LOG_H
 #define TESTS_SIM_SIM_LOG_H
 

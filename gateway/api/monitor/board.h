@@ -1,4 +1,5 @@
-/* board: shared memory in which the processes of a gateway see each other's figures. docs/internals/adr/0072
+/* board: shared memory in which the processes of a gateway see each other's figures.
+ * docs/internals/design/gateway.md
  *
  * With several workers, each one's struct gateway and route statistics are in shared memory. Counting therefore stays a
  * plain increment, and a request is counted for all readers before its response is sent. Only numbers may be read from

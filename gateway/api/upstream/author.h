@@ -1,5 +1,5 @@
 /* author: the person for whom the gateway asks the cluster to do something, as the audit log names them: the name of the
- * API key, and the address that the request came from. docs/internals/adr/0005
+ * API key, and the address that the request came from. docs/internals/design/security.md
  *
  * What buyers and back ends do has no author: it is too much for that log. A shop key is named when it changes an
  * existing order, and is marked as a program, which a cluster on hold refuses. Payments have their own record. */

@@ -1,5 +1,5 @@
 /* refusal_note: tells the cluster's audit log what the role of an API key did not allow (403): who asked, and for what.
- * docs/internals/adr/0005
+ * docs/internals/design/security.md
  *
  * Few of them: one a second for each caller, and the same one again only after ten minutes. So a program that goes on
  * asking does not push everything else out of the log. Nobody waits for a note; one that cannot be written is lost. */

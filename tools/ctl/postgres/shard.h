@@ -1,5 +1,6 @@
-/* shard: one shard on its way from a PostgreSQL server to another (docs/internals/adr/0006). The steps are
- * functions of the schema (storage/postgres/schema/functions/move_shard.sql). */
+/* shard: one shard on its way from a PostgreSQL server to another
+ * (docs/internals/design/postgresql.md). The steps are functions of the schema
+ * (storage/postgres/schema/functions/move_shard.sql). */
 #ifndef TOOLS_CTL_SHARD_H
 #define TOOLS_CTL_SHARD_H
 

@@ -1,4 +1,5 @@
-/* losses: what the old cluster did after the backup that a cluster was restored from. docs/internals/adr/0070
+/* losses: what the old cluster did after the backup that a cluster was restored from.
+ * docs/internals/design/backups.md
  *
  * `persist adopt` has moved the events of that time to holdfast.set_aside. These files turn them, and the audit entries of
  * that time, into a list. They repeat at once whatever keeps a unit from being sold twice, and whatever takes access
