@@ -26,7 +26,8 @@ def anchor_of(heading: str, separator: str) -> str:
 
 
 def on_config(config: Any) -> None:
-    config["nav"] = [{heading: [{title: path} for title, path in pages]} for heading, pages in sections().items()]
+    config["nav"] = [INDEX]
+    config["nav"] += [{heading: [{title: path} for title, path in pages]} for heading, pages in sections().items()]
     config["mdx_configs"]["toc"]["slugify"] = anchor_of
 
 

@@ -19,8 +19,9 @@ function stemsOf(text) {
     return lunr.tokenizer(text).filter(lunr.stopWordFilter).map(token => String(lunr.stemmer(token)));
 }
 
-// A section ranks higher the more of the words it has, and highest if it has the exact phrase.
+// A section ranks higher the more of the words it has, and if it has the exact phrase. That matters most for a name.
 function find(phrase, stems) {
+    const phraseBoost = phrase.includes(" ") ? 1.5 : 4;
     const matches = index.query(query => {
         for (const stem of stems) {
             const isUnfinished = !(stem in index.invertedIndex);
@@ -30,7 +31,7 @@ function find(phrase, stems) {
     const ranked = matches.map(({ ref, score, matchData }) => {
         const section = SECTIONS[ref];
         const hasPhrase = `${section.heading}\n${section.text}`.toLowerCase().includes(phrase);
-        return { section, rank: score * Object.keys(matchData.metadata).length * (hasPhrase ? 4 : 1) };
+        return { section, rank: score * Object.keys(matchData.metadata).length * (hasPhrase ? phraseBoost : 1) };
     });
     return ranked.sort((a, b) => b.rank - a.rank).slice(0, RESULTS_MAX).map(result => result.section);
 }
