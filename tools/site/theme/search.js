@@ -3,11 +3,22 @@
 const RESULTS_MAX = 30;
 const EXCERPT_MAX = 280;
 const WORD = /([\p{L}\p{N}]+)/u;
+// The manual uses one term for one thing. These are other words that readers type.
+const SYNONYMS = {
+    customer: "buyer", inventory: "stock", email: "mail", ssl: "tls", postgres: "postgresql", raffle: "draw", lottery: "draw",
+    coupon: "voucher", vat: "tax", k8s: "kubernetes",
+};
 
 // Names such as orders-max, SOLD_OUT and /v1/orders are found by their parts.
 lunr.tokenizer.separator = /[^\p{L}\p{N}]+/u;
 
+const stemOf = word => String(lunr.stemmer(new lunr.Token(word)));
+const usualStems = new Map(Object.entries(SYNONYMS).map(pair => pair.map(stemOf)));
+const replaceSynonym = token => token.update(stem => usualStems.get(stem) ?? stem);
+lunr.Pipeline.registerFunction(replaceSynonym, "replaceSynonym");
+
 const index = lunr(builder => {
+    builder.pipeline.add(replaceSynonym);
     builder.field("heading", { boost: 2 });
     builder.field("page", { boost: 0.5 });
     builder.field("text");
@@ -16,7 +27,7 @@ const index = lunr(builder => {
 });
 
 function stemsOf(text) {
-    return lunr.tokenizer(text).filter(lunr.stopWordFilter).map(token => String(lunr.stemmer(token)));
+    return lunr.tokenizer(text).filter(lunr.stopWordFilter).map(token => String(replaceSynonym(lunr.stemmer(token))));
 }
 
 // A section ranks higher the more of the words it has, and if it has the exact phrase. That matters most for a name.
