@@ -7,7 +7,7 @@
  *     all      POST /v1/orders   sale launch 5000/s
  *
  * WHO: each `address`, each `user` (of a user token), each `key` (API key), or `all` together. WHAT: a
- * route as docs/reference/http-api.md writes it, `orders` (all that changes something), `reads`, `waits`, or `any`
+ * route as docs/reference/routes.md writes it, `orders` (all that changes something), `reads`, `waits`, or `any`
  * of these; or `forward`, which counts in `any` only for an address. Probes and the administration listener have no limits.
  *
  * Thousands of people can share an address. So its reads, its waits and `any` are those without a token, and
