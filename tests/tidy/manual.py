@@ -108,7 +108,7 @@ def exposed_secrets(lines: list[Line]) -> Iterator[str]:
 
 def lengths(root: pathlib.Path) -> Iterator[str]:
     texts = {page.relative_to(root): page.read_text() for page in sorted(root.glob("docs/**/*.md"))}
-    words = {page: len(text.split()) for page, text in texts.items() if not text.startswith("<!-- Generated")}
+    words = {page: len(text.split()) for page, text in texts.items() if "<!-- Generated" not in text[:100]}
     for page, count in words.items():
         if page.parent.name == "guides" and count > GUIDE_WORDS_MAX:
             yield f"{page}:1: {count} words; shorten it to {GUIDE_WORDS_MAX}"
