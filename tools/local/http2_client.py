@@ -93,19 +93,21 @@ class Http2:
             self.flush()
 
     def _take(self, event: Any) -> None:
-        if isinstance(event, h2.events.ConnectionTerminated):
+        # With isinstance, mypy would use the annotations of newer h2 releases, in which every field can be None.
+        kind = type(event)
+        if kind is h2.events.ConnectionTerminated:
             self.goaway = event.error_code
-        elif isinstance(event, h2.events.InformationalResponseReceived):
+        elif kind is h2.events.InformationalResponseReceived:
             self.streams[event.stream_id].was_continued = True
-        elif isinstance(event, h2.events.ResponseReceived):
+        elif kind is h2.events.ResponseReceived:
             self.streams[event.stream_id].fields = dict(event.headers)
-        elif isinstance(event, h2.events.DataReceived):
+        elif kind is h2.events.DataReceived:
             self.streams[event.stream_id].body += event.data
             if self.opens_windows:
                 self.session.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
-        elif isinstance(event, h2.events.StreamEnded):
+        elif kind is h2.events.StreamEnded:
             self.streams[event.stream_id].has_ended = True
-        elif isinstance(event, h2.events.StreamReset):
+        elif kind is h2.events.StreamReset:
             self.streams[event.stream_id].reset = event.error_code
 
     def answer(self, number: int) -> Answer:
