@@ -114,8 +114,9 @@ export async function requestPaymentJob({ db, jobs }: Service, row: SessionRow):
 /** Runs the payment job of a session that has changed at Stripe. */
 export async function sessionChanged(service: Service, session: Partial<Stripe.Checkout.Session> & { id: string }): Promise<void> {
     if (session.status === "complete") {
+        const isPaid = session.payment_status === "paid" || session.payment_status === "no_payment_required"
         await service.db.query("UPDATE checkout.sessions SET announced = $2 WHERE id = $1 AND announced IS DISTINCT FROM 'paid'",
-            [session.id, session.payment_status === "paid" ? "paid" : "submitted"])
+            [session.id, isPaid ? "paid" : "submitted"])
     }
     await reconcileSoon(service, "id", session.id)
 }
