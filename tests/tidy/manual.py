@@ -19,6 +19,7 @@ PAGE = re.compile(r"(?:(?<![\w/.-])docs|/usr/share/doc/holdfast)/([\w/-]+\.md)(?
 SOURCE_FILE = re.compile(r"(?<![\w/.$-])((?:base|proto|net|engine|raft|storage|server|gateway|relay|tools|tests|"
                          r"examples|packaging|integrations)/[a-z0-9_/-]+\.(?:c|h|py|js|ts|sql|md|proto))(?![\w.]\w|\w)")
 GENERATED = {"proto/refusals.h", "proto/refusals.c", "gateway/api/definition/route_handlers.h"}
+COMPILED = re.compile(r"/dist/(.*)\.js$")
 COMMAND = re.compile(r"(?<![\w/-])holdfastctl ((?:(?!holdfastctl)[^`|;&#)\n])*)")
 OPTION = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
 COUNTS = {"planted bugs": "tests/planted/*/*.patch", "fuzz targets": "tests/fuzz/fuzz_*.c"}
@@ -49,10 +50,12 @@ def named_pages(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
                 yield f"{place}: docs/{name} has no heading #{anchor}"
 
 
-def named_sources(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
+def named_sources(files: list[pathlib.Path], lines: list[Line]) -> Iterator[str]:
+    """Ignores what builds have left on the disk, so that a clean clone gets the same result."""
+    known = GENERATED | {path.as_posix() for path in files}
     for place, line in lines:
         for name in SOURCE_FILE.findall(line):
-            if name not in GENERATED and not (root / name).exists():
+            if COMPILED.sub(r"/\1.ts", name) not in known:
                 yield f"{place}: there is no file {name}"
 
 
@@ -120,7 +123,7 @@ def main() -> int:
     root = pathlib.Path(sys.argv[1]).resolve()
     files = tracked(root)
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
-    findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(root, pages), *commands(root, pages),
+    findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
                 *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages), *lengths(root)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0

@@ -9,6 +9,9 @@ TREE = {
     "docs/reference/cli.md": "# holdfastctl\n`--timeout`\n### holdfastctl sku put\n`--title`\n### holdfastctl status\n",
     "docs/a.md": "# Disk full\n",
     "tests/fuzz/fuzz_a.c": "",
+    ".gitignore": "dist/",
+    "integrations/a/new.ts": "",
+    "integrations/a/dist/old.js": "",
 }
 CASES = [
     ("server/a.c", '"see docs/a.md#disk-full"', None),
@@ -17,6 +20,8 @@ CASES = [
     ("packaging/a.service", "Documentation=file:/usr/share/doc/holdfast/b.md", "no page docs/b.md"),
     ("README.md", "`tests/fuzz/fuzz_a.c`", None),
     ("README.md", "It is in engine/gone.c.", "no file engine/gone.c"),
+    ("README.md", "`node integrations/a/dist/new.js`", None),
+    ("README.md", "`node integrations/a/dist/old.js`", "no file integrations/a/dist/old.js"),
     ("README.md", "holdfastctl prints text. `holdfastctl sku`, `holdfastctl sku put a --title x --timeout 1s`", None),
     ("README.md", "`holdfastctl sku take a`", "no command holdfastctl sku take"),
     ("README.md", "```\nholdfastctl status --title x\n```", "status has no option --title"),
