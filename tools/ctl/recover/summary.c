@@ -46,7 +46,8 @@ static void explain_checkout(const struct recovery *r)
         fprintf(stderr,
                 "The checkout service's database was restored from %s.\n"
                 "Orders that were shipped since then are on the warehouse list again.\n"
-                "Mark them as shipped, and repeat later address corrections and erasures.\n",
+                "Mark them as shipped, and repeat later address corrections and erasures.\n"
+                "First let the service read the later purchases from Stripe, which it logs.\n",
                 text_cstring(&dump));
         if (r->ending != ENDING_ON_HOLD) {
             fprintf(stderr, "Start that service: see docs/operations/backup-and-restore.md.\n");
