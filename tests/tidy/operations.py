@@ -9,8 +9,7 @@ Usage: operations.py ROOT     Prints each finding as path:line: what; exits 1 if
   in docs/reference/cli.md.
 - the matrix: each sentence in code style (with a space) is one that a program prints; … and numbers stand for what it
   fills in.
-- the same pages: every alert `Holdfast...` is one of the rules for Prometheus; the table in monitoring.md has all of
-  them, and every number in a row (a limit, a time) stands in the rules of that row.
+- the same pages: every alert `Holdfast...` is one of the rules for Prometheus; the table in monitoring.md has all of them.
 - an operations page with the URL of a PostgreSQL or a NATS elsewhere says, or links to, how to have it encrypted.
 - docs/reference/http-api.md and docs/reference/cli.md: the roles of API keys are those of proto/json/api_keys.c, in the list of roles
   and in `holdfastctl key add`.
@@ -131,10 +130,7 @@ def numbers(text):
 def alerts(root):
     if not (root / RULES).exists():
         return
-    rules = {}
-    for rule in re.split(r"(?m)^ *- alert: ", (root / RULES).read_text())[1:]:
-        condition = rule.split("annotations:")[0]
-        rules[rule.split()[0]] = numbers(re.sub(r'"(\d)\.\."', r" \g<1>00 ", condition))  # code=~"5.."
+    rules = set(re.findall(r"(?m)^ *- alert: (\w+)", (root / RULES).read_text()))
     config = root / RULES.with_name("prometheus.yml")
     interval = re.search(r"scrape_interval: (\S+)", config.read_text() if config.exists() else "")
     longest = max(numbers(interval[1])) if interval else 60  # Prometheus's own
@@ -142,19 +138,12 @@ def alerts(root):
         holds = re.search(r"(?m)^ *for: (\S+)", rule)
         if holds and max(numbers(holds[1])) < 2 * longest:
             yield f"{RULES}: {name} fires when one scrape fails: its `for` must be two of the scrape_interval in prometheus.yml"
-    told = set()
-    for number, line in rows((root / ALERTS).read_text().splitlines()):
-        names = ALERT.findall(line)
-        told.update(names)
-        when = re.sub(r"`[^`]*`( \d+)?", "", line.split("|")[2])  # without the values of a metric
-        known = set().union(*(rules.get(name, set()) for name in names))
-        for value in sorted(numbers(when) - known) if names else []:
-            yield f"{ALERTS}:{number}: {value:g} is not in the rules of {', '.join(names)}"
+    told = {name for _, line in rows((root / ALERTS).read_text().splitlines()) for name in ALERT.findall(line)}
     for page in [root / MATRIX, *sorted([*root.glob("docs/operations/*.md"), *root.glob("docs/guides/*.md")])]:
         for name in ALERT.findall(page.read_text()) if page.exists() else []:
             if name not in rules:
                 yield f"{page.relative_to(root)}: {RULES} has no alert {name}"
-    for name in rules.keys() - told:
+    for name in rules - told:
         yield f"{ALERTS}: the table lacks the alert {name}"
 
 

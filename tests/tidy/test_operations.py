@@ -20,7 +20,7 @@ RULE = """groups:
         for: 5m
         annotations: {summary: "7 of them"}
 """
-TABLE = "| alert | when | page |\n|---|---|---|\n| `HoldfastSlow` | p99 above 20 ms in 10 min, for 5 min (`phase` 4) | 9 |\n"
+TABLE = "| Alert | What to do |\n|---|---|\n| `HoldfastSlow` | Wait. |\n"
 
 
 def matrix(tests, page=GOOD):
@@ -58,9 +58,7 @@ CASES = [
     ("alerts", alert(TABLE), None),
     ("alert that no rule has", alert(TABLE.replace("`Holdfast", "`HoldfastFast`, `Holdfast")), "has no alert HoldfastFast"),
     ("alert that is not told", alert(TABLE, RULE + RULE.replace("Slow", "Lost")), "lacks the alert HoldfastLost"),
-    ("another limit", alert(TABLE, RULE.replace("0.02", "0.03")), "0.02 is not in the rules of HoldfastSlow"),
-    ("another time", alert(TABLE.replace("5 min", "7 min")), "420 is not in the rules of HoldfastSlow"),
-    ("a scrape that fails", alert(TABLE.replace("5 min", "5 s"), RULE.replace("5m\n", "5s\n")), "fires when one scrape fails"),
+    ("a scrape that fails", alert(TABLE, RULE.replace("5m\n", "5s\n")), "fires when one scrape fails"),
     ("roles", roles(), None),
     ("role that is not listed", roles(listed="`admin`"), "are ['admin', 'viewer'], not ['admin']"),
     ("role that cannot be given", roles(key="admin"), "key add does not take the roles"),

@@ -52,11 +52,9 @@ def alert_rows(rules: str) -> Iterator[list[str]]:
     for rule in rules.split("- alert: ")[1:]:
         keys = dict(re.findall(r"^ +(\w+): (.+)", rule, re.MULTILINE))
         severity, = re.findall(r"severity: (\w+)", keys["labels"])
-        # GitHub and MkDocs disagree on how to escape a bar within backticks.
-        condition = "`|`".join(keys["expr"].split("|"))
         summary = re.sub(r"{{ with .*{{ end }}", "", keys["summary"].strip('"'))
         summary = re.sub(r"{{ \$(?:labels\.)?(\w+).*?}}", lambda variable: variable[1].upper(), summary)
-        yield [f"`{rule.split()[0]}`", severity, summary, f"`{condition}`", keys.get("for", "")]
+        yield [f"`{rule.split()[0]}`", severity, summary, f"`{keys['expr']}`", keys.get("for", "")]
 
 
 def blocks(root: pathlib.Path) -> Iterator[str]:
