@@ -75,7 +75,7 @@ STOCK: Fields = {
     "reserved!": field(INT, "units in unpaid orders"),
     "sold!": field(INT, "units in paid orders"),
     "received!": field(INT, "units received: available + reserved + sold - missing"),
-    "missing!": field(INT, "written-off units that orders still hold"),
+    "missing!": field(INT, "the written-off units that orders still hold"),
 }
 
 # What several types have in common.
@@ -112,7 +112,7 @@ TYPES: dict[str, tuple[str, str, Fields]] = {
     "payment.rejected": ("A payment could not pay its order", "Order",
                          {**PAYMENT, **UNREADABLE, "reason": field(TEXT, "the refusal code"), **REVIEW}),
     "payment.unmatched": ("A payment matched no order", "Return", {}),
-    "payment.returned": ("A payment to refund was returned in full; the amounts are absent if that took one step", "Return",
+    "payment.returned": ("A payment to refund was returned in full. If that took one step, `refunded_*` is absent", "Return",
                          {**REPORTED, **optional(RETURNED), "returned_by": field(TEXT, "who returned the payment")}),
     "payment.partially_returned": ("Part of a payment to refund was returned, or its refund was reversed", "Return",
                                    {**REPORTED, **RETURNED}),
@@ -127,8 +127,8 @@ TYPES: dict[str, tuple[str, str, Fields]] = {
                        "reason!": field(TEXT, "the reason given"),
                        "order": field("OrderId", "the order, for the kind `refund`")}),
     "stock.sold_out": ("A SKU sold out", "Stock", {}),
-    "stock.available": ("A SKU became available again", "Stock", {}),
-    "stock.low": ("A SKU is running low", "Stock", {}),
+    "stock.available": ("A sold-out SKU has had available units again for ten seconds", "Stock", {}),
+    "stock.low": ("A SKU's available units fell to its low-stock threshold or below", "Stock", {}),
     "sale.changed": ("A sale or one of its offers changed", "",
                      {"sale!": field("Id", "the sale"),
                       "version!": field(INT, "the sale's version after the change"),

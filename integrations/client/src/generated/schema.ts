@@ -4596,7 +4596,7 @@ export interface components {
             received: number;
             /**
              * Format: int64
-             * @description written-off units that orders still hold
+             * @description the written-off units that orders still hold
              */
             missing: number;
             /**
@@ -4801,7 +4801,7 @@ export interface components {
              */
             type: "payment.unmatched";
         };
-        /** @description A payment to refund was returned in full; the amounts are absent if that took one step */
+        /** @description A payment to refund was returned in full. If that took one step, `refunded_*` is absent */
         PaymentReturnedEvent: components["schemas"]["ReturnEventFields"] & {
             /** @enum {string} */
             type: "payment.returned";
@@ -4922,7 +4922,7 @@ export interface components {
              */
             type: "stock.sold_out";
         };
-        /** @description A SKU became available again */
+        /** @description A sold-out SKU has had available units again for ten seconds */
         StockAvailableEvent: components["schemas"]["StockEventFields"] & {
             /** @enum {string} */
             type: "stock.available";
@@ -4933,7 +4933,7 @@ export interface components {
              */
             type: "stock.available";
         };
-        /** @description A SKU is running low */
+        /** @description A SKU's available units fell to its low-stock threshold or below */
         StockLowEvent: components["schemas"]["StockEventFields"] & {
             /** @enum {string} */
             type: "stock.low";
