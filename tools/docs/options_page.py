@@ -43,7 +43,7 @@ def row(option: Option) -> list[str]:
     if not option.help:
         sys.exit(f"--{option.name} has no help text")
     if option.help.endswith(CLUSTER_LIMIT):
-        option = option._replace(reloads="no", maximum="")
+        option = option._replace(reloads="no", maximum="" if option.name.endswith("-max") else option.maximum)
     usage = "`" + f"--{option.name} {option.argument}".strip() + "`"
     if option.letter:
         usage += f", `-{option.letter}`"
