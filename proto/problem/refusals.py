@@ -201,7 +201,7 @@ STATE = (
                  "Use a new key for a new request. If you meant to retry an order, get its outcome first: GET "
                  "/v1/order-requests/KEY.", "check whether the first request was executed before you use another key"),
             fields=(PAYMENT_STATE,), result=2,
-            cause="This caller has already used the key for a different request.",
+            cause="This caller has already used the key for a different request. The key of a payment is its `payment_id`.",
             solution="Use a new key for a new request, and unchanged content for a retry. If you meant to retry an order, do "
                      "not order again with a new key. Get the outcome of the first request from "
                      "`GET /v1/order-requests/{key}`."),
@@ -255,8 +255,8 @@ STATE = (
                     Says("The new deadline must be later than `pay_by` and not later than `latest_pay_by`.")}, result=27,
             cause="The order is not awaiting payment, or the new deadline is earlier than the current one or more than a "
                   "year from now.",
-            solution="Choose a deadline in that range. If the order has expired, the buyer needs a new order, or can pay "
-                     "late if the sale's `late_payment` setting accepts that."),
+            solution="Choose a deadline between `pay_by` and `latest_pay_by`. If the order has expired, the buyer needs a new "
+                     "order, or can pay late if the sale's `late_payment` setting accepts that."),
     Problem("CANCEL_TOO_LARGE", 409, "The cancellation exceeds the units of the order",
             Says("The order has only {quantity units} of the SKU in line {line}. Nothing was cancelled.", ctl=SHOW_ORDER),
             fields=UNITS_OF_LINE, result=28,
@@ -273,7 +273,7 @@ STATE = (
                          "source cannot change either.")}, result=30,
             cause="The request changes `rehearsal` while the sale has orders or eligibilities. Or it changes a draw that "
                   "people have entered: after the first entry the sale must remain a draw, and after entries close its time "
-                  "and source are fixed too.",
+                  "and source are fixed too. Or it turns a sale into a draw while people are in its waiting line.",
             solution="If the sale is a rehearsal, clear it with `POST /v1/sales/{sale}/clear`. Otherwise, create a separate "
                      "sale."),
     Problem("IN_LINE", 409, "The user already has a different entry",
@@ -296,7 +296,7 @@ STATE = (
                  "and ranked by the public value. The winners get their orders while the sale is open."),
             fields=(Field("draws_at", "date-time", "r->opens_ms", about="when entries close"),), result=33,
             cause="The sale allocates its units by a draw that has not been made yet. Or an administrator submitted the "
-                  "draw's public value before the list of entries was sealed. Or you asked "
+                  "draw's public value, or you requested the list of entries, before that list was sealed. Or you asked "
                   "[who was not drawn](../guides/waiting-line.md#tell-those-who-were-not-drawn) before the winners had their "
                   "orders.",
             solution="A buyer must enter the draw before `draws_at` instead of ordering. An administrator must wait until "
@@ -331,9 +331,9 @@ STATE = (
                   "requested eligibility in a sale where only the shop grants it; that request is refused even after the "
                   "sale has opened to everyone.",
             solution="If the sale's `open_to_all_at` has passed, place the order "
-                     "[without eligibility](routes.md#early-access-for-members). Otherwise, obtain eligibility first. With "
-                     "`users`, the user requests it during the eligibility window. With `shop`, your back end grants it with "
-                     "an API key."),
+                     "[without eligibility](routes.md#early-access-for-members). Otherwise, obtain eligibility first. If "
+                     "`eligibility_granted_by` is `shop`, your back end grants it with an API key. If not, the user can "
+                     "request it during the eligibility window."),
     Problem("CLAIM_REQUIRED", 403, "The user token lacks a required claim",
             Says("The sale requires claims in the user token.", "Send the same request with a token that has them."),
             fields=(Field("claim", "string", about="the name of the claim"),
@@ -343,8 +343,7 @@ STATE = (
             cause="The sale requires a [claim in the user's token](../guides/token-claims.md), such as proof of a passed bot "
                   "check. The claim is missing or too old, and `detail` says which.",
             solution="Let the user pass the check and get a new token. Resend the request with that token and the same "
-                     "`Idempotency-Key`. The outcome of an asynchronous order has neither `claim` nor `max_age_ms`; use "
-                     "`claim_needed` from `GET /v1/sales/{sale}/me` instead."),
+                     "`Idempotency-Key`."),
     Problem("ELIGIBILITY_EXHAUSTED", 409, "The sale has reached its limit of eligibilities",
             Says("The sale limits the number of eligible users. Another user can become eligible when an eligibility is revoked.",
                  ctl="holdfastctl sale get SALE"), result=12,
@@ -411,10 +410,12 @@ STATE = (
                      "`POST /v1/skus/{sku}/write-off`."),
     Problem("ORDER_NOT_PAYABLE", 409, "The order can no longer be paid", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY, PAYMENT_STATE, REVIEW_REASON), result=16,
-            cause="The order cannot be paid in its current status.",
+            cause="The order cannot be paid in its current status, or you confirmed a "
+                  "[late payment](problems.md#deadlines-and-late-payments) that was not accepted.",
             solution="A payment event gets a 200 response with this code as its `reason`, and you must "
-                     "[refund the payment](../guides/payments.md#payments-to-refund) or report it for the right order. If "
-                     "`holdfastctl order pay` reports this problem, it has recorded nothing."),
+                     "[refund the payment](../guides/payments.md#payments-to-refund) or report it for the right order. If it "
+                     "has a `review_reason`, check it first. If `holdfastctl order pay` reports this problem, it has recorded "
+                     "nothing."),
     Problem("AMOUNT_MISMATCH", 422, "The amount does not match the order",
             Says("", "`amount` and `currency` are what the order costs."), fields=(*MONEY, PAYMENT_STATE), result=17,
             cause="The payment's amount or currency differs from the order's total, and the payment has no extras that "
@@ -537,7 +538,8 @@ STATE = (
     Problem("STALE_FENCING_TOKEN", 409, "The fencing token is not the current one",
             Says("The lease has another owner or token now.", "Stop the work that it protects, then acquire it again.",
                  "holdfastctl lease list"), result=21,
-            cause="The lease has expired or changed owner since this fencing token was issued.",
+            cause="The lease is held with another owner or fencing token than you sent. An expired lease that nobody has "
+                  "acquired again returns `NOT_FOUND` instead.",
             solution="Stop the work that the lease protected, and then acquire the lease again."),
 )
 
@@ -630,7 +632,9 @@ OTHERS = (
     Problem("UNSUPPORTED", 501, "The cluster does not support this request yet",
             cause="The gateway is newer than the nodes, or the request needs a data format that the cluster does not use "
                   "yet. An older gateway also refuses to edit a sale that has fields of a later release. The request was not "
-                  "executed.",
+                  "executed.\n\n"
+                  "A [cluster without PostgreSQL](../operations/postgresql.md#a-cluster-without-postgresql) always returns "
+                  "this problem for the changes of a sale or SKU and for the payments of an order. No upgrade changes that.",
             solution="An administrator must [upgrade the nodes or the gateway](../operations/upgrade.md). "
                      "`holdfastctl cluster format` shows the current format and whether it can be raised."),
     Problem("INTERNAL", 500, "Internal error",

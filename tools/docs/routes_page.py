@@ -25,6 +25,7 @@ This page describes every route of `holdfast-gateway`. The [HTTP API reference](
 that user's data.
 - **Problems** are those of the route itself, in the order in which they are checked. Any request can also fail the \
 [general checks](problems.md#order-of-checks), or get [429, 503 or 504](problems.md#when-to-retry).
+- A request field is optional unless it is marked as required. A response field is present unless it is marked as optional.
 - A route that does not list `Idempotency-Key` ignores it. `HEAD` works wherever `GET` does, and `OPTIONS` lists the methods \
 of a path.
 - The examples use the variables that `. .demo/env` sets for the cluster of `./tools/demo`."""

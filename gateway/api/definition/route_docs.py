@@ -12,6 +12,8 @@ class Doc(NamedTuple):
 
 
 SALE_CHANGE_PROBLEMS = "those of [replacing a sale](routes.md#create-or-replace-a-sale), except VERSION_REQUIRED"
+HISTORY_PROBLEMS = "NOT_FOUND, UNSUPPORTED (a cluster without PostgreSQL), ARCHIVE_AWAY"
+OTHER_USER = "FORBIDDEN (a user names another user)"
 
 ORDERS = {
     "placeOrder": Doc(
@@ -104,7 +106,7 @@ ORDERS = {
         Other lists return the orders in memory first and then 503 `ARCHIVE_AWAY`. Continue with the same cursor when PostgreSQL
         is back. A page without `next_cursor` is always the end of a complete list.
         """,
-        problems="ARCHIVE_AWAY",
+        problems=f"{OTHER_USER}, ARCHIVE_AWAY",
         example=r"""
         ```sh
         curl -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" \
@@ -148,7 +150,8 @@ ORDERS = {
         the other fields, it is made anew for a retry with the same key, and it is omitted if no node supplies the order
         promptly.
         """,
-        problems="NOT_FOUND, EXTRAS_FINAL, TOTAL_BELOW_ZERO, ORDER_NOT_EXCHANGEABLE, BACKLOG_FULL",
+        problems="FORBIDDEN (the role cannot set the field), NOT_FOUND, EXTRAS_FINAL, TOTAL_BELOW_ZERO, "
+                 "ORDER_NOT_EXCHANGEABLE, BACKLOG_FULL",
         example=r"""
         ```sh
         curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)" -H 'Content-Type: application/json' \
@@ -173,19 +176,19 @@ ORDERS = {
 
         - The units of the old order count as free, both in stock and in the user's limits.
         - Prices, checks and `pay_by` are those of a new order. With a user token, however, the old `pay_by` is kept, so that a
-          buyer cannot hold units indefinitely.
+          buyer cannot hold units indefinitely. Token claims are not checked again.
         - If the new order is refused, the old order is unchanged.
 
         Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
         refunded. The fields `replaced_by` on the old order and `replaces` on the new one link the two in responses, events and
         PostgreSQL. The new order keeps the [extras](routes.md#extras), except for the discounts if its order lines cost another
-        amount. A price limit in the request applies to the order lines alone.
+        amount. `amount_max` applies to the order lines alone.
 
         While [a payment is under way](../guides/payments.md#payments-that-take-days), the order has `"payment_pending": true`
         and a replacement or partial cancellation returns [`PAYMENT_PENDING`](problems.md#payment-pending).
         """,
         problems="NOT_FOUND (order), FORBIDDEN (another user's order), ORDER_NOT_CANCELLABLE, PAYMENT_PENDING, then the "
-                 "[checks for a new order](problems.md#checks-for-a-new-order) from step 3"),
+                 "[checks for a new order](problems.md#checks-for-a-new-order) from step 3, except CLAIM_REQUIRED"),
     "extendOrder": Doc(
         """
         Postpones the deadline of an unpaid order, even after its sale has ended. The order keeps its units until the new
@@ -223,7 +226,7 @@ ORDERS = {
         Records a refund. holdfast does not move money: pay the returned `refunded_now` back through your payment platform,
         unless the [checkout service](../guides/checkout-service.md) does.
 
-        A partial refund requires an `Idempotency-Key`. Without `lines` and `amount`, everything that remains of the order is
+        With `lines` or `amount`, the request needs an `Idempotency-Key`. With neither, everything that remains of the order is
         refunded. From [data format](../operations/upgrade.md#raise-the-data-format) 6 on, you can send both: these units are
         then refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or to restock a unit whose
         money the payment platform has already returned. An order with a kept fee stays `paid` without units. A later refund of
@@ -241,8 +244,8 @@ ORDERS = {
         - An order in the status `refund_due` can only be refunded in full, and its refund does not change stock. `refunded_now`
           excludes money that was already [refunded on the payment platform](../guides/refunds.md#refunds-at-the-platform).
         """,
-        problems="IDEMPOTENCY_KEY_MISSING (partial refund), NOT_FOUND (order), ORDER_NOT_REFUNDABLE, NOT_FOUND (SKU "
-                 "not in the order), REFUND_TOO_LARGE, BACKLOG_FULL",
+        problems="IDEMPOTENCY_KEY_MISSING (with `lines` or `amount`), NOT_FOUND (order), ORDER_NOT_REFUNDABLE, "
+                 "REFUND_TOO_LARGE (money), NOT_FOUND (SKU not in the order), REFUND_TOO_LARGE (units), BACKLOG_FULL",
         example=r"""
         ```sh
         curl -X POST -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Idempotency-Key: return-4711' \
@@ -268,8 +271,8 @@ PAYMENTS = {
         The cluster checks an event in the following order. A check with the status 503 fails the request. The others give a 200
         response with an `outcome`.
 
-        - `payment.succeeded`: `ARCHIVE_AWAY`, `BACKLOG_FULL` (only late or rejected payments), `CAPACITY`
-          (`payments_to_return`), `NOT_FOUND` (order), `ORDER_NOT_PAYABLE`, `AMOUNT_MISMATCH`.
+        - `payment.succeeded`: `IDEMPOTENCY_KEY_REUSED`, `ARCHIVE_AWAY`, `BACKLOG_FULL` (only late or rejected payments),
+          `CAPACITY` (`payments_to_return`), `NOT_FOUND` (order), `ORDER_NOT_PAYABLE`, `AMOUNT_MISMATCH`.
         - `payment.pending` and `payment.failed`: ignored as `NO_PAYMENT` (no such order, or no `pending_payment_timeout_ms`),
           `ORDER_NOT_PAYABLE`, `BACKLOG_FULL`.
         - `payment.refunded`: `ARCHIVE_AWAY` (the paid order), `NOT_FOUND` (payment), `AMOUNT_MISMATCH` (other currency),
@@ -279,11 +282,13 @@ PAYMENTS = {
     "payOrder": Doc(
         """
         A [shop system](../guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If
-        a problem has the `payment_state` `to_return`, you must refund the money.
+        a problem has the `payment_state` `to_return`, you must refund the money. If it also has a `review_reason`, check the
+        payment first, because it may have paid the order.
         """,
-        problems="ARCHIVE_AWAY, BACKLOG_FULL (only late or rejected payments), CAPACITY (`payments_to_return`), NOT_FOUND "
-                 "(order), ORDER_NOT_PAYABLE, AMOUNT_MISMATCH"),
-    "getOrderPayments": Doc(problems="ARCHIVE_AWAY, NOT_FOUND"),
+        problems="IDEMPOTENCY_KEY_REUSED (`payment_id` was reported with other values), ARCHIVE_AWAY, BACKLOG_FULL (only late "
+                 "or rejected payments), CAPACITY (`payments_to_return`), NOT_FOUND (order), ORDER_NOT_PAYABLE (status), "
+                 "AMOUNT_MISMATCH, ORDER_NOT_PAYABLE (too late)"),
+    "getOrderPayments": Doc(problems="UNSUPPORTED (a cluster without PostgreSQL), ARCHIVE_AWAY, NOT_FOUND"),
     "listPayments": Doc("""
         Lists the [payments that you must refund](../guides/payments.md#payments-to-refund). Without `consistency` or
         `min_index`, the leader responds, because a stale list could make you refund a payment twice.
@@ -301,9 +306,6 @@ SALES = {
         `pending_payment_timeout_ms`, `line_hold_ms` and `buyer_exchange_until` need data format 5, and `free_orders_wait` needs
         format 6. Responses omit them while they are not set.
 
-        With `eligibility_required`, only [eligible users](routes.md#grant-eligibility-to-a-user) can order. `draws_at` is
-        required for a draw, is not allowed otherwise, and must be before `closes_at`.
-
         Check the unit of `payment_timeout_ms`, because very short values are accepted. With 900 instead of 900000 nobody can
         pay in time, and `strikes_max` then puts your buyers on the denylist.
 
@@ -319,8 +321,11 @@ SALES = {
         `"figures_hidden": true`, callers without an API key still see `phase`, the prices and the `sold_out` flags of the sale
         and its offers. They do not see:
 
-        - `available`, `reserved`, `sold`, the `orders_…` counters and `eligibilities_granted`
+        - `available`, `reserved`, `sold`, the `orders_…` counters, `eligibilities_granted` and `waiting`
+        - the `units_left` of their entry in the waiting line
         - the `Holdfast-Stock` header and the `available` field of `SOLD_OUT` in responses to their orders
+
+        The [administration listener](http-api.md#listeners) shows drafts and figures even without an API key.
         """,
         problems="VERSION_REQUIRED, NOT_FOUND (the sale, if a version was expected; the SKU of the offer at position "
                  "`line`), STALE_VERSION, SALE_CLOSED (closed, or `closes_at` not in the future), LINE_CLOSED, CAPACITY "
@@ -337,8 +342,8 @@ SALES = {
 
         #### Caching
 
-        The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). With
-        `?consistency=strong` it cannot be cached. Before you put a cache in front of the gateway, read the
+        The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). It cannot be
+        cached with an API key or `?consistency=strong`. Before you put a cache in front of the gateway, read the
         [rules for a CDN](../guides/sale-page.md#serve-the-page-through-a-cdn): the paths below a sale are private. The header
         `Holdfast-Time` is the cluster time at which the response was created.
 
@@ -370,16 +375,20 @@ SALES = {
             -d '{"payment_timeout_ms": 600000, "units_per_user_max": null}' "$HOLDFAST_ADMIN_URL/v1/sales/launch"
         ```
         """),
-    "putOffer": Doc("The body can omit `sku`, because the path has it.", problems=SALE_CHANGE_PROBLEMS),
+    "putOffer": Doc(
+        "The body can omit `sku`, because the path has it.",
+        problems=f"NOT_FOUND (sale), INVALID_REQUEST (more than 64 offers), then {SALE_CHANGE_PROBLEMS}"),
     "patchOffer": Doc(
-        problems=SALE_CHANGE_PROBLEMS,
+        problems=f"NOT_FOUND (sale, offer), then {SALE_CHANGE_PROBLEMS}",
         example=r"""
         ```sh
         curl -X PATCH -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Content-Type: application/merge-patch+json' \
             -d '{"unit_price": 69900}' "$HOLDFAST_ADMIN_URL/v1/sales/launch/offers/phone-x"
         ```
         """),
-    "removeOffer": Doc("The last offer of a sale cannot be removed.", problems=SALE_CHANGE_PROBLEMS),
+    "removeOffer": Doc(
+        "The last offer of a sale cannot be removed.",
+        problems=f"NOT_FOUND (sale, offer), INVALID_REQUEST (the last offer), then {SALE_CHANGE_PROBLEMS}"),
     "pauseSale": Doc(
         "A paused sale accepts no new orders and grants no new eligibility, in any phase.",
         problems="NOT_FOUND, STALE_VERSION, SALE_CLOSED"),
@@ -408,8 +417,8 @@ SALES = {
           must check this field.**
         - You can undo it with `POST /v1/sales/{sale}/clear` or `holdfastctl sale clear SALE`.
 
-        Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities and strikes.
-        From data format 6 on, it also restocks the units that their refunds and exchanges wrote off, except those that were
+        Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities, entries and
+        strikes. From data format 6 on, it also restocks the units that refunds and exchanges wrote off, except those that were
         `missing` then. Clear a rehearsal before you count or adjust its stock, or these units are added twice. As with any
         refund, you must pay back money that was really paid.
 
@@ -430,7 +439,7 @@ SALES = {
         Lists every change to a sale, newest first. Items from the same request have the same `version`. The history is stored
         permanently in PostgreSQL.
         """,
-        problems="NOT_FOUND, ARCHIVE_AWAY (also in a cluster without PostgreSQL)"),
+        problems=HISTORY_PROBLEMS),
     "listenToSale": Doc(
         """
         Streams the public view of a sale as
@@ -465,9 +474,11 @@ BUYERS = {
         If the buyer has several orders, `order` is the most relevant one. The precedence is an unpaid order, a paid order, an
         order that is due a refund, and then the newest order. It is returned even long after the sale.
 
-        After an exchange, `order` is the new order: its `amount` is 0, and `paid_with` names the order that has the payment. If
-        `order` has `replaced_by` and is not due a refund, it was handed over to another user. Its `status` may still be `paid`,
-        but `state` is that of a buyer without an order. The response does not name the other user.
+        After an exchange, `order` is the new order. If the old one was paid, the new `amount` is 0, and `paid_with` names the
+        order that has the payment.
+
+        If `order` has `replaced_by` and is not due a refund, it was handed over to another user. Its `status` may still be
+        `paid`, but `state` is that of a buyer without an order. The response does not name the other user.
 
         While `order.payment_pending` is true, `state` stays `pending` or `turn`, and `until` is the extended deadline. Do not
         offer to pay or cancel.
@@ -485,7 +496,7 @@ BUYERS = {
         `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The replaced order that
         it refers to may have belonged to another user, such as a guest who has since signed in.
         """,
-        problems="NOT_FOUND"),
+        problems=f"{OTHER_USER}, INVALID_REQUEST (an API key without `user_id`), NOT_FOUND (sale)"),
     "grantEligibility": Doc(
         """
         In a sale with `eligibility_required`, only users with eligibility can order. A back end sends `user_id`, and a user
@@ -522,7 +533,7 @@ BUYERS = {
                  "the shop grants), CLAIM_REQUIRED, SALE_CLOSED, ELIGIBILITY_CLOSED, SALE_PAUSED, SALE_NOT_OPEN (only for "
                  "users), DENYLISTED, ELIGIBILITY_EXHAUSTED, BACKLOG_FULL, CAPACITY (`users_max`, `eligibilities_max`)"),
     "grantEligibilities": Doc("Each user gets the outcome of a [single grant](routes.md#grant-eligibility-to-a-user)."),
-    "getEligibility": Doc(problems="NOT_FOUND"),
+    "getEligibility": Doc(problems=f"{OTHER_USER}, NOT_FOUND"),
     "listEligibilities": Doc("For an unknown sale, the list is empty."),
     "revokeEligibility": Doc(problems="NOT_FOUND (sale, eligibility), BACKLOG_FULL"),
 }
@@ -533,11 +544,13 @@ ENTRIES = {
         problems="NOT_FOUND (sale or draft, SKU), IN_LINE, CLAIM_REQUIRED, SALE_CLOSED, SALE_PAUSED, SALE_NOT_OPEN (only "
                  "with `first_come`), LINE_CLOSED, SKU_HAS_PARTS (only in data format 5), DENYLISTED, QUANTITY_LIMIT, "
                  "NOT_ELIGIBLE, ORDER_LIMIT_REACHED, CAPACITY (`users_max`, `eligibilities_max`)"),
-    "getEntry": Doc(problems="NOT_FOUND"),
+    "getEntry": Doc(problems=f"{OTHER_USER}, NOT_FOUND"),
     "listEntries": Doc(
         "Lists the waiting users by rank or, with `outcome`, those whom a draw gave no order.",
         problems="with `outcome`, NOT_FOUND and NOT_DRAWN"),
-    "leaveLine": Doc(problems="NOT_FOUND (sale; entry; order, if the entry has become one)"),
+    "leaveLine": Doc(
+        "An entry that has become an order returns 404. Cancel that order instead.",
+        problems=f"{OTHER_USER}, NOT_FOUND (sale, entry)"),
     "getDraw": Doc(problems="NOT_FOUND"),
     "getDrawEntries": Doc(problems="NOT_FOUND, NOT_DRAWN"),
     "makeDraw": Doc(
@@ -578,12 +591,14 @@ STOCK = {
     "writeOffStock": Doc(
         "A write-off takes available units first, and then units that orders hold.",
         problems="NOT_FOUND, SKU_HAS_PARTS, INSUFFICIENT_STOCK, BACKLOG_FULL"),
-    "listMissing": Doc("Lists the orders that cannot be fulfilled because their units were written off.", problems="NOT_FOUND"),
-    "listStockChanges": Doc("The newest change comes first.", problems="NOT_FOUND, ARCHIVE_AWAY"),
+    "listMissing": Doc(
+        "Lists the orders that cannot be fulfilled because their units were written off.",
+        problems="NOT_FOUND, ARCHIVE_AWAY"),
+    "listStockChanges": Doc("The newest change comes first.", problems=HISTORY_PROBLEMS),
 }
 
 PAGES = {
-    "salePage": Doc("Returns the [page on which buyers order](../guides/sale-page.md)."),
+    "salePage": Doc("Returns the [page on which buyers order](../guides/sale-page.md), even for an unknown sale."),
     "saleElement": Doc("Returns the script that defines `<holdfast-sale>` for your own page."),
     "pageFile": Doc(problems="NOT_FOUND"),
     "getSalePage": Doc(
@@ -645,8 +660,8 @@ LEASES = {
 
 CLUSTER = {
     "getCluster": Doc(),
-    "moveLeader": Doc(),
-    "listSinks": Doc("Lists the [webhooks and other event receivers](../guides/events.md)."),
+    "moveLeader": Doc(problems="INVALID_REQUEST (the node is not a voter, or is not ready)"),
+    "listSinks": Doc("Lists the [webhooks and other event receivers](../guides/events.md).", problems="ARCHIVE_AWAY"),
     "getCaller": Doc(),
     "live": Doc("Returns 200 while the process runs."),
     "ready": Doc("""

@@ -10,15 +10,19 @@ from typing import Any
 from kinds import FLAG, INT, TIME, Fields, Schema, field, one_of
 
 ROWS = [json.loads(line) for line in pathlib.Path(os.environ["SALE_OPTIONS"]).read_text().splitlines()]
-# For the early options whose row has no description.
+# For the early options whose row has no description, or too short a one for the reference.
 DESCRIPTIONS = {
     "eligibility_opens_at": "the start of the window in which eligibility is granted; set both ends or neither",
-    "eligibility_closes_at": "the end of that window",
+    "eligibility_closes_at": "the end of that window, not later than `closes_at`",
+    "eligibility_required": "only [eligible users](routes.md#grant-eligibility-to-a-user) can order; always true if there is an "
+                            "`open_to_all_at`",
+    "allocation": "how units are allocated: to whoever orders first, or by a [waiting line or draw](../guides/waiting-line.md)",
+    "draws_at": "when entries close, which must be before `closes_at`; required for a draw, and not allowed otherwise",
     "opens_at": "the time from which buyers can order",
     "closes_at": "the time at which the sale ends",
     "payment_timeout_ms": "the time to pay, in milliseconds",
     "late_payment": "with `accept_if_available`, a [late payment](problems.md#deadlines-and-late-payments) can still pay the "
-                    "order; with `refund`, you must refund it",
+                    "order; with `refund`, you must refund it unless it was sent on time",
     "orders_per_user_max": "the maximum number of unpaid and paid orders per user",
     "units_per_user_max": "the maximum number of units per user; 0 means no limit",
     "eligibility_limit": "the maximum number of eligibilities; 0 means no limit",
@@ -29,7 +33,7 @@ DESCRIPTIONS = {
 
 
 def option_schema(row: dict[str, Any]) -> Schema:
-    about = row["about"] or DESCRIPTIONS[row["name"]]
+    about = DESCRIPTIONS.get(row["name"], row["about"])
     if row["type"] == "number":
         return field(INT, about, minimum=row["min"], maximum=row["max"], default=row["initial"])
     if row["type"] == "flag":

@@ -25,7 +25,7 @@ ENTRY_ID = field(TEXT, "the ID of the entry in the waiting line or draw", patter
 # ---- stock ----
 
 UNIT_COUNTS: Fields = {
-    "available!": field(INT, "units that can be ordered"),
+    "available!": field(INT, "units that can be ordered; negative if the SKU is oversold"),
     "reserved!": field(INT, "units in unpaid orders"),
     "sold!": field(INT, "units in paid orders"),
     "received!": field(INT, "the total stock, including reserved and sold units"),
@@ -75,7 +75,8 @@ OFFER: Fields = {
 TOKEN_CLAIM: Fields = {
     "name!": field(TEXT, "the name of a top-level claim in the token's payload", minLength=1, maxLength=96),
     "max_age_ms": field(INT,
-                        "the claim must be a time of at most this age; with 0, the default, it can be any time or `true`",
+                        "the claim must be a time of at most this age, which is 1000 or more; with 0, the default, it can be "
+                        "any time or `true`",
                         minimum=0, maximum=YEAR_MS),
 }
 TOKEN_CLAIM_ABOUT = "a claim that a user's token must have to take part in the sale"
@@ -234,7 +235,7 @@ DENIAL: Fields = {
     "user_id!": "Id",
     "denied!": field(FLAG, "true while the user is blocked"),
     "reason": field(TEXT, "why the user is blocked"),
-    "strikes": field(INT, "the number of orders that the user left unpaid"),
+    "strikes": field(INT, "the user's expired orders in sales with `strikes_max`; it restarts at 0 when it reaches that limit"),
     "until": field(TIME, "the end of the denial; absent if it is permanent"),
 }
 
@@ -444,7 +445,7 @@ SCHEMAS: dict[str, Schema] = {
         "waive_difference": field(FLAG,
                                   "accepts units that cost more than those of a paid order, without a charge", default=False),
         "restock": field(FLAG,
-                         "puts the units that a paid order gives back on sale; with `false`, they leave the stock", default=True),
+                         "the returned units of a paid order go back on sale; with `false`, they leave the stock", default=True),
     }, "send `lines`, `user_id` or both") |
     {"if": {"required": ["lines"]}, "else": {"required": ["user_id"]}},  # generators make `unknown` of an anyOf here
     "OrderExchanged": record({
@@ -497,7 +498,7 @@ SCHEMAS: dict[str, Schema] = {
         "user_id": "Id",
         "status": field("OrderStatus", "the order's current status"),
         "problem": "Problem",
-        "until": field(TIME, "for a pending request: the time by which the outcome is known"),
+        "until": field(TIME, "in the 202 response: the time by which the outcome is known"),
         "entry_id": ENTRY_ID,
     }),
 
@@ -639,7 +640,7 @@ SCHEMAS: dict[str, Schema] = {
     }),
     "EntryPost": body({
         "sku!": "Id",
-        "quantity!": field(INT, minimum=1),
+        "quantity!": field(INT, f"the number of units, at most {QUANTITY_MAX:,}", minimum=1),
         "user_id": field("UserName", "the user; required with an API key"),
     }),
     "Entry": record({
@@ -667,7 +668,7 @@ SCHEMAS: dict[str, Schema] = {
                         "the progress of the draw; you can make it once it is `sealed`"),
         "draws_at!": field(TIME, "when entries close"),
         "source!": field(TEXT, "which public value ranks the entries"),
-        "entries": field(INT, "the number of entries"),
+        "entries": field(INT, "the number of entries, once the list is sealed"),
         "seal": field(TEXT, "SHA-256 of the list of entries", pattern="^[0-9a-f]{64}$"),
         "value": field(TEXT, "the public value, once the draw is made"),
     }),

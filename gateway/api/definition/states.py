@@ -35,7 +35,8 @@ REQUEST_STATE = choice("the outcome of the request", {
 PAYMENT_OUTCOME = choice("the effect of the event", {
     "paid": "The order is paid.",
     "refund_due": "The payment came too late, and you must refund it.",
-    "rejected": "The payment cannot pay this order. Refund it, or correct the report.",
+    "rejected": "The payment cannot pay this order. Refund it, or correct the report. If it has a `review_reason`, check it "
+                "first.",
     "unmatched": "The event names no existing order. Refund the payment, or correct the report. If it has a `review_reason`, "
                  "check it first.",
     "ignored": "Nothing changed, and `reason` says why.",

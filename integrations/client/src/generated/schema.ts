@@ -80,8 +80,8 @@ export interface paths {
          *
          *     #### Caching
          *
-         *     The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). With
-         *     `?consistency=strong` it cannot be cached. Before you put a cache in front of the gateway, read the
+         *     The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). It cannot be
+         *     cached with an API key or `?consistency=strong`. Before you put a cache in front of the gateway, read the
          *     rules for a CDN (docs/guides/sale-page.md): the paths below a sale are private. The header
          *     `Holdfast-Time` is the cluster time at which the response was created.
          *
@@ -101,9 +101,6 @@ export interface paths {
          *     `pending_payment_timeout_ms`, `line_hold_ms` and `buyer_exchange_until` need data format 5, and `free_orders_wait` needs
          *     format 6. Responses omit them while they are not set.
          *
-         *     With `eligibility_required`, only eligible users (docs/reference/routes.md) can order. `draws_at` is
-         *     required for a draw, is not allowed otherwise, and must be before `closes_at`.
-         *
          *     Check the unit of `payment_timeout_ms`, because very short values are accepted. With 900 instead of 900000 nobody can
          *     pay in time, and `strikes_max` then puts your buyers on the denylist.
          *
@@ -119,8 +116,11 @@ export interface paths {
          *     `"figures_hidden": true`, callers without an API key still see `phase`, the prices and the `sold_out` flags of the sale
          *     and its offers. They do not see:
          *
-         *     - `available`, `reserved`, `sold`, the `orders_…` counters and `eligibilities_granted`
+         *     - `available`, `reserved`, `sold`, the `orders_…` counters, `eligibilities_granted` and `waiting`
+         *     - the `units_left` of their entry in the waiting line
          *     - the `Holdfast-Stock` header and the `available` field of `SOLD_OUT` in responses to their orders
+         *
+         *     The administration listener (docs/reference/http-api.md) shows drafts and figures even without an API key.
          */
         put: operations["putSale"];
         post?: never;
@@ -155,9 +155,11 @@ export interface paths {
          *     If the buyer has several orders, `order` is the most relevant one. The precedence is an unpaid order, a paid order, an
          *     order that is due a refund, and then the newest order. It is returned even long after the sale.
          *
-         *     After an exchange, `order` is the new order: its `amount` is 0, and `paid_with` names the order that has the payment. If
-         *     `order` has `replaced_by` and is not due a refund, it was handed over to another user. Its `status` may still be `paid`,
-         *     but `state` is that of a buyer without an order. The response does not name the other user.
+         *     After an exchange, `order` is the new order. If the old one was paid, the new `amount` is 0, and `paid_with` names the
+         *     order that has the payment.
+         *
+         *     If `order` has `replaced_by` and is not due a refund, it was handed over to another user. Its `status` may still be
+         *     `paid`, but `state` is that of a buyer without an order. The response does not name the other user.
          *
          *     While `order.payment_pending` is true, `state` stays `pending` or `turn`, and `until` is the extended deadline. Do not
          *     offer to pay or cancel.
@@ -244,7 +246,10 @@ export interface paths {
         get: operations["getEntry"];
         put?: never;
         post?: never;
-        /** Leave the waiting line or draw */
+        /**
+         * Leave the waiting line or draw
+         * @description An entry that has become an order returns 404. Cancel that order instead.
+         */
         delete: operations["leaveLine"];
         options?: never;
         head?: never;
@@ -528,8 +533,8 @@ export interface paths {
          *     The cluster checks an event in the following order. A check with the status 503 fails the request. The others give a 200
          *     response with an `outcome`.
          *
-         *     - `payment.succeeded`: `ARCHIVE_AWAY`, `BACKLOG_FULL` (only late or rejected payments), `CAPACITY`
-         *       (`payments_to_return`), `NOT_FOUND` (order), `ORDER_NOT_PAYABLE`, `AMOUNT_MISMATCH`.
+         *     - `payment.succeeded`: `IDEMPOTENCY_KEY_REUSED`, `ARCHIVE_AWAY`, `BACKLOG_FULL` (only late or rejected payments),
+         *       `CAPACITY` (`payments_to_return`), `NOT_FOUND` (order), `ORDER_NOT_PAYABLE`, `AMOUNT_MISMATCH`.
          *     - `payment.pending` and `payment.failed`: ignored as `NO_PAYMENT` (no such order, or no `pending_payment_timeout_ms`),
          *       `ORDER_NOT_PAYABLE`, `BACKLOG_FULL`.
          *     - `payment.refunded`: `ARCHIVE_AWAY` (the paid order), `NOT_FOUND` (payment), `AMOUNT_MISMATCH` (other currency),
@@ -645,13 +650,13 @@ export interface paths {
          *
          *     - The units of the old order count as free, both in stock and in the user's limits.
          *     - Prices, checks and `pay_by` are those of a new order. With a user token, however, the old `pay_by` is kept, so that a
-         *       buyer cannot hold units indefinitely.
+         *       buyer cannot hold units indefinitely. Token claims are not checked again.
          *     - If the new order is refused, the old order is unchanged.
          *
          *     Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
          *     refunded. The fields `replaced_by` on the old order and `replaces` on the new one link the two in responses, events and
          *     PostgreSQL. The new order keeps the extras (docs/reference/routes.md), except for the discounts if its order lines cost another
-         *     amount. A price limit in the request applies to the order lines alone.
+         *     amount. `amount_max` applies to the order lines alone.
          *
          *     While a payment is under way (docs/guides/payments.md), the order has `"payment_pending": true`
          *     and a replacement or partial cancellation returns `PAYMENT_PENDING` (docs/reference/problems.md).
@@ -889,7 +894,7 @@ export interface paths {
         };
         /**
          * Get the sale page
-         * @description Returns the page on which buyers order (docs/guides/sale-page.md).
+         * @description Returns the page on which buyers order (docs/guides/sale-page.md), even for an unknown sale.
          */
         get: operations["salePage"];
         put?: never;
@@ -1220,8 +1225,8 @@ export interface paths {
          *       must check this field.**
          *     - You can undo it with `POST /v1/sales/{sale}/clear` or `holdfastctl sale clear SALE`.
          *
-         *     Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities and strikes.
-         *     From data format 6 on, it also restocks the units that their refunds and exchanges wrote off, except those that were
+         *     Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities, entries and
+         *     strikes. From data format 6 on, it also restocks the units that refunds and exchanges wrote off, except those that were
          *     `missing` then. Clear a rehearsal before you count or adjust its stock, or these units are added twice. As with any
          *     refund, you must pay back money that was really paid.
          *
@@ -1305,7 +1310,8 @@ export interface paths {
         /**
          * Confirm the payment of an order
          * @description A shop system (docs/guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If
-         *     a problem has the `payment_state` `to_return`, you must refund the money.
+         *     a problem has the `payment_state` `to_return`, you must refund the money. If it also has a `review_reason`, check the
+         *     payment first, because it may have paid the order.
          */
         post: operations["payOrder"];
         delete?: never;
@@ -1352,7 +1358,7 @@ export interface paths {
          * @description Records a refund. holdfast does not move money: pay the returned `refunded_now` back through your payment platform,
          *     unless the checkout service (docs/guides/checkout-service.md) does.
          *
-         *     A partial refund requires an `Idempotency-Key`. Without `lines` and `amount`, everything that remains of the order is
+         *     With `lines` or `amount`, the request needs an `Idempotency-Key`. With neither, everything that remains of the order is
          *     refunded. From data format (docs/operations/upgrade.md) 6 on, you can send both: these units are
          *     then refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or to restock a unit whose
          *     money the payment platform has already returned. An order with a kept fee stays `paid` without units. A later refund of
@@ -1660,7 +1666,7 @@ export interface components {
             version: number;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             available: number;
             /**
@@ -1731,7 +1737,7 @@ export interface components {
             readonly version?: number;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             readonly available?: number;
             /**
@@ -1905,7 +1911,7 @@ export interface components {
             change: number;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             available: number;
             /**
@@ -1967,7 +1973,7 @@ export interface components {
             oversell_allowance: number;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             available?: number;
             /**
@@ -2007,7 +2013,7 @@ export interface components {
             readonly title?: string;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             readonly available?: number;
             /**
@@ -2047,7 +2053,7 @@ export interface components {
             readonly title?: string;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             readonly available?: number;
             /**
@@ -2088,7 +2094,7 @@ export interface components {
             readonly title?: string;
             /**
              * Format: int64
-             * @description units that can be ordered
+             * @description units that can be ordered; negative if the SKU is oversold
              */
             readonly available?: number;
             /**
@@ -2138,7 +2144,7 @@ export interface components {
             name: string;
             /**
              * Format: int64
-             * @description the claim must be a time of at most this age; with 0, the default, it can be any time or `true`
+             * @description the claim must be a time of at most this age, which is 1000 or more; with 0, the default, it can be any time or `true`
              */
             max_age_ms?: number;
         };
@@ -2148,7 +2154,7 @@ export interface components {
             name: string;
             /**
              * Format: int64
-             * @description the claim must be a time of at most this age; with 0, the default, it can be any time or `true`
+             * @description the claim must be a time of at most this age, which is 1000 or more; with 0, the default, it can be any time or `true`
              */
             max_age_ms?: number;
         };
@@ -2178,7 +2184,7 @@ export interface components {
             eligibility_opens_at?: string;
             /**
              * Format: date-time
-             * @description the end of that window
+             * @description the end of that window, not later than `closes_at`
              */
             eligibility_closes_at?: string;
             /**
@@ -2197,11 +2203,11 @@ export interface components {
              */
             payment_timeout_ms: number;
             /**
-             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it unless it was sent on time
              * @enum {string}
              */
             late_payment: "refund" | "accept_if_available";
-            /** @description always true if there is an open_to_all_at */
+            /** @description only eligible users (docs/reference/routes.md) can order; always true if there is an `open_to_all_at` */
             eligibility_required: boolean;
             /**
              * Format: date-time
@@ -2250,7 +2256,7 @@ export interface components {
             /** @description callers without an API key see whether units are left, not how many */
             figures_hidden?: boolean;
             /**
-             * @description how units are allocated
+             * @description how units are allocated: to whoever orders first, or by a waiting line or draw (docs/guides/waiting-line.md)
              * @enum {string}
              */
             allocation: "first_come" | "line" | "draw";
@@ -2261,7 +2267,7 @@ export interface components {
             line_payment_timeout_ms: number;
             /**
              * Format: date-time
-             * @description for a draw: when entries close
+             * @description when entries close, which must be before `closes_at`; required for a draw, and not allowed otherwise
              */
             draws_at?: string;
             /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
@@ -2353,7 +2359,7 @@ export interface components {
             eligibility_opens_at?: string;
             /**
              * Format: date-time
-             * @description the end of that window
+             * @description the end of that window, not later than `closes_at`
              */
             eligibility_closes_at?: string;
             /**
@@ -2372,11 +2378,11 @@ export interface components {
              */
             payment_timeout_ms?: number;
             /**
-             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it; default: "accept_if_available"
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it unless it was sent on time; default: "accept_if_available"
              * @enum {string}
              */
             late_payment?: "refund" | "accept_if_available";
-            /** @description always true if there is an open_to_all_at; default: false */
+            /** @description only eligible users (docs/reference/routes.md) can order; always true if there is an `open_to_all_at`; default: false */
             eligibility_required?: boolean;
             /**
              * Format: date-time
@@ -2425,7 +2431,7 @@ export interface components {
             /** @description callers without an API key see whether units are left, not how many; default: false */
             figures_hidden?: boolean;
             /**
-             * @description how units are allocated; default: "first_come"
+             * @description how units are allocated: to whoever orders first, or by a waiting line or draw (docs/guides/waiting-line.md); default: "first_come"
              * @enum {string}
              */
             allocation?: "first_come" | "line" | "draw";
@@ -2436,7 +2442,7 @@ export interface components {
             line_payment_timeout_ms?: number;
             /**
              * Format: date-time
-             * @description for a draw: when entries close
+             * @description when entries close, which must be before `closes_at`; required for a draw, and not allowed otherwise
              */
             draws_at?: string;
             /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
@@ -2542,7 +2548,7 @@ export interface components {
             eligibility_opens_at?: string | null;
             /**
              * Format: date-time
-             * @description the end of that window
+             * @description the end of that window, not later than `closes_at`
              */
             eligibility_closes_at?: string | null;
             /**
@@ -2561,11 +2567,11 @@ export interface components {
              */
             payment_timeout_ms?: number | null;
             /**
-             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it unless it was sent on time
              * @enum {string|null}
              */
             late_payment?: "refund" | "accept_if_available" | null;
-            /** @description always true if there is an open_to_all_at */
+            /** @description only eligible users (docs/reference/routes.md) can order; always true if there is an `open_to_all_at` */
             eligibility_required?: boolean | null;
             /**
              * Format: date-time
@@ -2614,7 +2620,7 @@ export interface components {
             /** @description callers without an API key see whether units are left, not how many */
             figures_hidden?: boolean | null;
             /**
-             * @description how units are allocated
+             * @description how units are allocated: to whoever orders first, or by a waiting line or draw (docs/guides/waiting-line.md)
              * @enum {string|null}
              */
             allocation?: "first_come" | "line" | "draw" | null;
@@ -2625,7 +2631,7 @@ export interface components {
             line_payment_timeout_ms?: number | null;
             /**
              * Format: date-time
-             * @description for a draw: when entries close
+             * @description when entries close, which must be before `closes_at`; required for a draw, and not allowed otherwise
              */
             draws_at?: string | null;
             /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
@@ -3184,7 +3190,7 @@ export interface components {
             user_id?: components["schemas"]["UserName"];
             /** @description accepts units that cost more than those of a paid order, without a charge; default: false */
             waive_difference?: boolean;
-            /** @description puts the units that a paid order gives back on sale; with `false`, they leave the stock; default: true */
+            /** @description the returned units of a paid order go back on sale; with `false`, they leave the stock; default: true */
             restock?: boolean;
         };
         /** @description the response describes the new order */
@@ -3358,7 +3364,7 @@ export interface components {
             problem?: components["schemas"]["Problem"];
             /**
              * Format: date-time
-             * @description for a pending request: the time by which the outcome is known
+             * @description in the 202 response: the time by which the outcome is known
              */
             until?: string;
             /** @description the ID of the entry in the waiting line or draw */
@@ -3493,7 +3499,7 @@ export interface components {
              *
              *     - `paid`: The order is paid.
              *     - `refund_due`: The payment came too late, and you must refund it.
-             *     - `rejected`: The payment cannot pay this order. Refund it, or correct the report.
+             *     - `rejected`: The payment cannot pay this order. Refund it, or correct the report. If it has a `review_reason`, check it first.
              *     - `unmatched`: The event names no existing order. Refund the payment, or correct the report. If it has a `review_reason`, check it first.
              *     - `ignored`: Nothing changed, and `reason` says why.
              *     - `refunded`: A refund was recorded.
@@ -3851,7 +3857,7 @@ export interface components {
             reason?: string;
             /**
              * Format: int64
-             * @description the number of orders that the user left unpaid
+             * @description the user's expired orders in sales with `strikes_max`; it restarts at 0 when it reaches that limit
              */
             strikes?: number;
             /**
@@ -3874,7 +3880,7 @@ export interface components {
             readonly denied?: boolean;
             /**
              * Format: int64
-             * @description the number of orders that the user left unpaid
+             * @description the user's expired orders in sales with `strikes_max`; it restarts at 0 when it reaches that limit
              */
             readonly strikes?: number;
         };
@@ -3953,7 +3959,7 @@ export interface components {
             sku: components["schemas"]["Id"];
             /**
              * Format: int64
-             * @description the number of units
+             * @description the number of units, at most 1,000,000
              */
             quantity: number;
             /** @description the user; required with an API key */
@@ -4046,7 +4052,7 @@ export interface components {
             source: string;
             /**
              * Format: int64
-             * @description the number of entries
+             * @description the number of entries, once the list is sealed
              */
             entries?: number;
             /** @description SHA-256 of the list of entries */
