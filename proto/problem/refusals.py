@@ -269,8 +269,8 @@ STATE = (
             Says("`rehearsal` can change only before the first order or eligibility, or after the sale has been cleared.",
                  ctl="holdfastctl sale clear SALE"), cases={
                 "r->detail != 0":
-                    Says("The draw has entries, so the sale must remain a draw. After entries close, the draw's time and "
-                         "source cannot change either.")}, result=30,
+                    Says("The sale has entries, so it cannot change to or from a draw. After entries close, a draw's time "
+                         "and source cannot change either.")}, result=30,
             cause="The request changes `rehearsal` while the sale has orders or eligibilities. Or it changes a draw that "
                   "people have entered: after the first entry the sale must remain a draw, and after entries close its time "
                   "and source are fixed too. Or it turns a sale into a draw while people are in its waiting line.",

@@ -75,3 +75,6 @@ test('token_claims', find_program('python3'),
 
 test('gateway_workers', find_program('python3'), args: [files('gateway_workers.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
+
+test('route_problems', find_program('python3'), args: [files('route_problems.py'), meson.project_build_root()],
+  suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfastctl])
