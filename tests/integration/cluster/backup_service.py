@@ -205,6 +205,33 @@ class Service(unittest.TestCase):
                 backup.wait_for(r"saved and verified \S+dump")
                 self.assertEqual([line for line in backup.lines if re.search(" error |shards", line)], [])
 
+    def test_only_the_database_is_lost(self) -> None:
+        """The same cluster continues on the rebuilt database: docs/operations/backup-and-restore.md#restore-only-postgresql"""
+        events_max = 32
+        with PrivatePostgres() as database:
+            if database.url is None:
+                self.skipTest("PostgreSQL is not installed")
+            url = ("--postgres-url", database.url)
+            c = Cluster(BUILD, nodes=1, gateway=False, node_options=(*url, "--shards", "1", "--events-max", str(events_max)))
+            c.ctl("migrate", "up", *url)
+            with c:
+                c.ctl("sku", "put", "A")
+                backup = c.start_backup(c.path("backup"), *url)
+                backup.wait_for(r"saved and verified \S+dump")
+                # Neither the dump nor the node's memory has the first of these events.
+                for count in range(events_max + 8):
+                    c.wait("the backlog has room", lambda key=f"delivery-{count}": c.ctl_succeeds(
+                        "sku", "adjust", "A", "+1", "--idempotency-key", key))
+                self.assertEqual(backup.stop(), 0)
+                c.node(1).stop()
+                database.sql("DROP SCHEMA holdfast CASCADE")
+                c.ctl("backup", "restore", c.path("backup"), c.path("unused.snapshot"), *url)
+                c.node(1).start()
+                c.wait_ready()
+                c.ctl("audit", "--wait", "120s", *url, says="all green")
+                c.ctl("sku", "adjust", "A", "+1")
+                c.ctl("audit", "--wait", "120s", *url, says="all green")
+
     def test_database_and_pruning(self):
         with PrivatePostgres() as database:
             if database.url is None:
