@@ -104,7 +104,9 @@ enum ctl_exit persist_status(struct ctl *ctl)
     } else if (!well && lacking) {
         ctl_say("writing has stopped because the database lacks events: bring back the server that "
                 "has the complete data");
-        ctl_hint("holdfastctl persist accept-loss --dry-run, if no such server exists");
+        ctl_hint("with a continuous backup: docs/operations/backup-and-restore.md, Restore only "
+                 "PostgreSQL");
+        ctl_hint("holdfastctl persist accept-loss --dry-run, if you have neither");
     } else if (!well) {
         if (!several) {
             ctl_say("the leader has no connection to PostgreSQL; events wait in memory until it is "
