@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Builds the manual's site, and finds dead links, files from other hosts, and Markdown that MkDocs did not render.
 
-Usage: site_output.py     Prints each finding; exits 1 if there is one.
+Usage: site_output.py [SITE]     Prints each finding; exits 1 if there is one. SITE is a site that is already built.
 """
 import html.parser
 import pathlib
@@ -43,6 +43,8 @@ class Page(html.parser.HTMLParser):
 
 def findings_in(site):
     pages = {path: Page(path) for path in sorted(site.rglob("*.html"))}
+    if site / "index.html" not in pages:
+        yield "index.html: missing"
     for path, page in pages.items():
         for tag, link in page.links:
             url = urllib.parse.urlsplit(link)
@@ -50,6 +52,8 @@ def findings_in(site):
             if url.netloc:
                 if tag != "a":
                     page.findings.append(f"needs the network: {link}")
+            elif not target.is_relative_to(site):
+                page.findings.append(f"leaves the site: {link}")
             elif not target.is_file() or target in pages and url.fragment not in pages[target].anchors:
                 page.findings.append(f"dead link: {link}")
         yield from (f"{path.relative_to(site)}: {finding}" for finding in page.findings)
@@ -57,8 +61,9 @@ def findings_in(site):
 
 def check_that_faults_are_found(site):
     faults = ['<a href="b.html">', '<a href="#b">', '<img src="https://example.com/a.png">', "<sale>", "<p>List:\n- a</p>",
-              "<code>sh\nls</code>"]
-    (site / "a.html").write_text('<a id="a" href="a.html#a"></a><pre><code>\n- a</code></pre>' + "".join(faults))
+              "<code>sh\nls</code>", f'<a href="{ROOT}/README.md">']
+    assert list(findings_in(site)) == ["index.html: missing"]
+    (site / "index.html").write_text('<a id="a" href="index.html#a"></a><pre><code>\n- a</code></pre>' + "".join(faults))
     assert len(list(findings_in(site))) == len(faults)
 
 
@@ -66,7 +71,10 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         site = pathlib.Path(folder).resolve()
         check_that_faults_are_found(site)
-        subprocess.run(["/usr/bin/mkdocs", "build", "-f", ROOT / "tools/site/mkdocs.yml", "-d", site], check=True)
+        if len(sys.argv) > 1:
+            site = pathlib.Path(sys.argv[1]).resolve()
+        else:
+            subprocess.run(["/usr/bin/mkdocs", "build", "-f", ROOT / "tools/site/mkdocs.yml", "-d", site], check=True)
         findings = list(findings_in(site))
     print("\n".join(findings) or "no finding")
     return 1 if findings else 0

@@ -2,6 +2,7 @@
 """The fault-injection libraries are in holdfast-faults alone, also after an upgrade: faults_package.py BUILD
 
 Earlier releases had one package with the files of both. The test packs such a package, with a lower version.
+It also checks the manual's site in the unpacked files.
 """
 import pathlib
 import shutil
@@ -10,7 +11,7 @@ import sys
 
 import harness  # noqa: F401
 import hosts
-from built_package import Failure, run_with_package
+from built_package import ROOT, Failure, run_with_package
 
 LIBRARIES = "/usr/lib/holdfast/libfaultclock.so /usr/lib/holdfast/libfaultio.so"
 
@@ -23,6 +24,11 @@ def make_single_package(folder, packages):
     subprocess.run(["sed", "-i", "s/^Version: .*/Version: 0.2.0-1/", tree / "DEBIAN/control"], check=True)
     subprocess.run(["dpkg-deb", "-Znone", "--build", tree, folder / "single.deb"], check=True)
     return folder / "single.deb"
+
+
+def check_manual(tree):
+    """Packaging must not compress or omit a file that a page needs, or replace it with a link to another package."""
+    subprocess.run([sys.executable, ROOT / "tests/tidy/site_output.py", tree / "usr/share/doc/holdfast/html"], check=True)
 
 
 def do(host, script):
@@ -49,6 +55,7 @@ def upgrade(folder: pathlib.Path, package: pathlib.Path) -> None:
     host.mount_disk("/tmp")
     for file in (*packages, make_single_package(folder, packages)):
         shutil.copy(file, host.root / "root")
+    check_manual(folder / "single")
 
     do(host, f"dpkg --install single.deb; ls {LIBRARIES}; apt-get install -y ./holdfast_*.deb")
     do(host, "test -z \"$(find /usr/lib -name 'libfault*.so')\"")
