@@ -1,4 +1,5 @@
 """MkDocs hooks that make a site of pages which are written for a repository browser."""
+import itertools
 import pathlib
 import posixpath
 import re
@@ -55,7 +56,15 @@ def on_page_markdown(markdown: str, page: Page, **_: Any) -> str:
     return UPWARD_LINK.sub(adapt, markdown)
 
 
+def label_cells(table: re.Match[str]) -> str:
+    """Gives each cell the heading of its column, because a phone shows the cells of a row below each other."""
+    headings = re.findall(r"<th\b[^>]*>(.*?)</th>", table[0])
+    labels = itertools.cycle(re.sub(r'<[^>]*>|"', "", heading) for heading in headings)
+    return re.sub(r"<td\b", lambda _: f'<td data-label="{next(labels)}"', table[0])
+
+
 def on_page_content(html: str, **_: Any) -> str:
     """Lets the keyboard scroll wide blocks, and removes the escape that a | needs in the code of a table cell."""
     html = re.sub(r"<td.*?</td>", lambda cell: cell[0].replace("\\|", "|"), html)
+    html = re.sub(r"<table>.*?</table>", label_cells, html, flags=re.DOTALL)
     return re.sub(r"<(pre|table)>", r'<\1 tabindex="0">', html)

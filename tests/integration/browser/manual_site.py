@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 
+from selenium.webdriver import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
@@ -35,6 +36,11 @@ QUESTIONS = {
     "--drain-timeout": "reference/options.html",
     "holdfast_persist_lag_seconds": "reference/metrics.html",
     "kuberne": "operations/kubernetes.html",
+    "certifica": "operations/https.html",
+    "deployment": "operations/deploy.html",
+    '"SOLD_OUT"': "reference/problems.html#sold-out",
+    "error: NO_LEADER": "reference/problems.html#no-leader",
+    "--from": "reference/cli.html",
 }
 
 
@@ -45,12 +51,13 @@ def results(driver):
 def type_query(driver, text):
     field = driver.find_element(By.NAME, "q")
     field.clear()
-    field.send_keys(text)
+    field.click()
+    driver.execute_cdp_cmd("Input.insertText", {"text": text})  # One search, instead of one for each key.
 
 
 def test_search_from_a_page(driver, site):
     driver.get(f"{site}/guides/kits.html")
-    type_query(driver, "backup" + Keys.ENTER)
+    driver.find_element(By.NAME, "q").send_keys("backup", Keys.ENTER)
     wait("results", lambda: results(driver))
     heading = results(driver)[0].text.rpartition(" › ")[2]
     results(driver)[0].click()
@@ -68,10 +75,25 @@ def test_questions(driver, site):
 
 def test_queries_are_text(driver, site):
     driver.get(f"{site}/search.html")
-    for query in "<qqq zzz=qqq>", "qqq:^~+*", "the":
+    for query in "<qqq zzz=qqq>", "qqq:^~+*", "the", "won't":
         type_query(driver, query)
         assert driver.find_element(By.CSS_SELECTOR, "[role=status]").text == f"Nothing was found for “{query}”"
         assert not results(driver)
+
+
+def test_keyboard_skips_to_the_menu(driver, site):
+    driver.get(f"{site}/guides/kits.html")
+    resize(driver, 1440, "light")
+    ActionChains(driver).send_keys(Keys.TAB * 3, Keys.ENTER, Keys.TAB).perform()
+    assert driver.switch_to.active_element.text == "Get started"
+
+
+def test_tables_fit_a_phone(driver, site):
+    driver.get(f"{site}/reference/options.html")
+    resize(driver, 360, "light")
+    table = driver.find_element(By.TAG_NAME, "table")
+    assert table.get_property("scrollWidth") == table.get_property("clientWidth")
+    assert table.find_element(By.CSS_SELECTOR, "tr:last-child td:last-child").get_dom_attribute("data-label") == "Description"
 
 
 def test_sizes(driver, site):

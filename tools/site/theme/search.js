@@ -2,23 +2,40 @@
 /* global lunr, SECTIONS */
 const RESULTS_MAX = 30;
 const EXCERPT_MAX = 280;
-const WORD = /([\p{L}\p{N}]+)/u;
+const STEM_MIN = 5;
+const WORD = /([\p{L}\p{N}]+)/gu;
+// An option, error code, field, event type or path, such as --all, SOLD_OUT, order.paid or /v1/orders.
+const NAME = /--\w[\w-]*|\w+(?:[_./-]\w+)+/g;
+// Otherwise, "won't" would find disputes that were won.
+const CONTRACTION = /\w+n['’]t\b|['’]s\b/g;
 // The manual uses one term for one thing. These are other words that readers type.
 const SYNONYMS = {
     customer: "buyer", inventory: "stock", email: "mail", ssl: "tls", postgres: "postgresql", raffle: "draw", lottery: "draw",
-    coupon: "voucher", vat: "tax", k8s: "kubernetes",
+    coupon: "voucher", vat: "tax", k8s: "kubernetes", color: "colour", deployment: "deploy",
 };
-
-// Names such as orders-max, SOLD_OUT and /v1/orders are found by their parts.
-lunr.tokenizer.separator = /[^\p{L}\p{N}]+/u;
 
 const stemOf = word => String(lunr.stemmer(new lunr.Token(word)));
 const usualStems = new Map(Object.entries(SYNONYMS).map(pair => pair.map(stemOf)));
-const replaceSynonym = token => token.update(stem => usualStems.get(stem) ?? stem);
-lunr.Pipeline.registerFunction(replaceSynonym, "replaceSynonym");
+const knownWords = new Map();
+
+// The reader waits while the page builds its index, so each word is stemmed only once.
+function usualStemOf(word) {
+    if (!knownWords.has(word)) {
+        const stem = stemOf(word);
+        knownWords.set(word, usualStems.get(stem) ?? stem);
+    }
+    return knownWords.get(word);
+}
+
+// Names such as orders-max, SOLD_OUT and /v1/orders are also found by their parts.
+function stemsOf(text) {
+    const words = text.toLowerCase().replace(CONTRACTION, "").match(WORD) ?? [];
+    return words.filter(lunr.stopWordFilter).map(usualStemOf);
+}
 
 const index = lunr(builder => {
-    builder.pipeline.add(replaceSynonym);
+    builder.tokenizer = stemsOf;
+    builder.pipeline.reset();
     builder.field("heading", { boost: 2 });
     builder.field("page", { boost: 0.5 });
     builder.field("text");
@@ -26,30 +43,42 @@ const index = lunr(builder => {
     SECTIONS.forEach((section, id) => builder.add({ ...section, id }, { boost: section.weight }));
 });
 
-function stemsOf(text) {
-    return lunr.tokenizer(text).filter(lunr.stopWordFilter).map(token => String(replaceSynonym(lunr.stemmer(token))));
+// An unfinished word can be shorter than its stem ("kuberne") or longer ("certifica", whose stem is "certif").
+function termsOf(stem) {
+    if (stem in index.invertedIndex) {
+        return [stem];
+    }
+    for (let length = stem.length - 1; length >= STEM_MIN; length--) {
+        if (stem.slice(0, length) in index.invertedIndex) {
+            return [`${stem}*`, stem.slice(0, length)];
+        }
+    }
+    return [`${stem}*`];
 }
 
-// A section ranks higher the more of the words it has, and if it has the exact phrase. That matters most for a name.
+const searchableText = section => `${section.heading}\n${section.text}`.toLowerCase();
+const hasName = (text, name) => text.includes(name) && text.match(NAME).includes(name);
+
+// A section ranks higher the more of the words it has, if it has the exact phrase, and above all if it has the exact names.
 function find(phrase, stems) {
-    const phraseBoost = phrase.includes(" ") ? 1.5 : 4;
-    const matches = index.query(query => {
-        for (const stem of stems) {
-            const isUnfinished = !(stem in index.invertedIndex);
-            query.term(isUnfinished ? `${stem}*` : stem, { usePipeline: false });
-        }
-    });
+    const names = phrase.match(NAME) ?? [];
+    if (!stems.length) {
+        // The index omits common words, even in a name such as --all.
+        return SECTIONS.filter(section => names.some(name => hasName(searchableText(section), name)));
+    }
+    const matches = index.query(query => query.term(stems.flatMap(termsOf), { usePipeline: false }));
     const ranked = matches.map(({ ref, score, matchData }) => {
-        const section = SECTIONS[ref];
-        const hasPhrase = `${section.heading}\n${section.text}`.toLowerCase().includes(phrase);
-        return { section, rank: score * Object.keys(matchData.metadata).length * (hasPhrase ? phraseBoost : 1) };
+        const text = searchableText(SECTIONS[ref]);
+        const phraseBoost = text.includes(phrase) ? 1.5 : 1;
+        const nameBoost = 4 ** names.filter(name => text.includes(name)).length;
+        return { section: SECTIONS[ref], rank: score * Object.keys(matchData.metadata).length * phraseBoost * nameBoost };
     });
-    return ranked.sort((a, b) => b.rank - a.rank).slice(0, RESULTS_MAX).map(result => result.section);
+    return ranked.sort((a, b) => b.rank - a.rank).map(result => result.section);
 }
 
 // The paragraph or table row that matches best.
 function excerptOf(text, phrase, stems) {
-    const rank = line => [phrase, ...stems].filter(part => line.toLowerCase().includes(part)).length;
+    const rank = line => [phrase, ...phrase.match(NAME) ?? [], ...stems].filter(part => line.toLowerCase().includes(part)).length;
     const best = text.split("\n").reduce((a, b) => (rank(b) > rank(a) ? b : a));
     return best.length > EXCERPT_MAX ? `${best.slice(0, EXCERPT_MAX)}…` : best;
 }
@@ -69,9 +98,9 @@ function resultOf({ url, page, heading, text }, phrase, stems) {
 }
 
 function show(typed) {
-    const phrase = typed.trim().toLowerCase();
+    const phrase = typed.replace(/["“”`]/g, "").trim().toLowerCase();
     const stems = stemsOf(phrase);
-    const sections = stems.length ? find(phrase, stems) : [];
+    const sections = find(phrase, stems).slice(0, RESULTS_MAX);
     const verdict = `${sections.length ? "The best matches" : "Nothing was found"} for “${typed}”`;
     document.querySelector("[role=status]").textContent = phrase ? verdict : "Type a question, an option or an error code.";
     document.getElementById("results").replaceChildren(...sections.map(section => resultOf(section, phrase, stems)));
