@@ -16,6 +16,8 @@ FROZEN = re.compile(r"tests/(golden/(migrations/|format\d|programs_script)|fuzz/
                     r"storage/postgres/schema/functions/")
 # A page named in a message, a unit, a comment or the OpenAPI document. Packages install docs/ in /usr/share/doc/holdfast.
 PAGE = re.compile(r"(?:(?<![\w/.-])docs|/usr/share/doc/holdfast)/([\w/-]+\.md)(?:#([\w-]+))?")
+# A message can end with a heading instead of an anchor.
+PAGE_AND_HEADING = re.compile(r'(docs/[\w/-]+\.md), ([A-Z][\w\' ]*)[")]')
 SOURCE_FILE = re.compile(r"(?<![\w/.$-])((?:base|proto|net|engine|raft|storage|server|gateway|relay|tools|tests|"
                          r"examples|packaging|integrations)/[a-z0-9_/-]+\.(?:c|h|py|js|ts|sql|md|proto))(?![\w.]\w|\w)")
 GENERATED = {"proto/refusals.h", "proto/refusals.c", "gateway/api/definition/route_handlers.h"}
@@ -48,6 +50,14 @@ def named_pages(root: pathlib.Path, lines: list[Line]) -> Iterator[str]:
                 yield f"{place}: there is no page docs/{name}"
             elif anchor and anchor not in anchors(page):
                 yield f"{place}: docs/{name} has no heading #{anchor}"
+
+
+def printed_headings(root: pathlib.Path, files: list[pathlib.Path]) -> Iterator[str]:
+    for path in (path for path in files if path.suffix == ".c"):
+        source = re.sub(r'"\n *"', "", (root / path).read_text(errors="replace"))  # joins the parts of a long literal
+        for page, heading in PAGE_AND_HEADING.findall(source):
+            if not (root / page).exists() or f"# {heading}\n" not in (root / page).read_text():
+                yield f"{path}:1: {page} has no heading {heading}"
 
 
 def named_sources(files: list[pathlib.Path], lines: list[Line]) -> Iterator[str]:
@@ -124,7 +134,8 @@ def main() -> int:
     files = tracked(root)
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
-                *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages), *lengths(root)]
+                *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages), *lengths(root),
+                *printed_headings(root, files)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
 

@@ -17,6 +17,8 @@ CASES = [
     ("server/a.c", '"see docs/a.md#disk-full"', None),
     ("server/a.c", '"see docs/b.md"', "no page docs/b.md"),
     ("server/a.c", '"see docs/a.md#other"', "no heading #other"),
+    ("server/a.c", '"see docs/a.md, Disk "\n    "full"', None),
+    ("server/a.c", '"(docs/a.md, Disk)"', "no heading Disk"),
     ("packaging/a.service", "Documentation=file:/usr/share/doc/holdfast/b.md", "no page docs/b.md"),
     ("README.md", "`tests/fuzz/fuzz_a.c`", None),
     ("README.md", "It is in engine/gone.c.", "no file engine/gone.c"),
