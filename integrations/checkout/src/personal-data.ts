@@ -1,5 +1,11 @@
 /** Shows and erases what is stored about a mailbox, under all spellings of its address. */
-import type { Queryable } from "./database.js"
+import type pg from "pg"
+import { serialized, type Queryable } from "./database.js"
+
+/** It keeps an erasure from overlapping with the recovery of a buyer from Stripe. */
+export const ERASURE_LOCK = "erasure"
+/** Stripe keeps its events for this long, so they can be sent again. */
+const ERASURE_KEPT = "30 days"
 
 const inMailbox = (column: string) => `checkout.mailbox_of(${column}) = checkout.mailbox_of($1)`
 const OF_PERSON = `user_id IN (SELECT user_id FROM checkout.buyers WHERE ${inMailbox("email")})`
@@ -34,17 +40,28 @@ export async function storedAbout(db: Queryable, email: string): Promise<object 
 /**
  * Deletes the links and the buyers, with all rows that reference them. Overwrites the labels of extras, which are free text,
  * and the author of actions on the staff page. Returns the user IDs, or nothing if the mailbox is unknown.
+ *
+ * A restored database may not know the buyer yet. The mailbox's digest keeps `adoptSession` from bringing them back.
  */
-export async function erase(db: Queryable, email: string): Promise<string[] | undefined> {
-    const { rows: [row] } = await db.query<{ ids: string[], found: boolean }>(`
+export async function erase(pool: pg.Pool, email: string): Promise<string[] | undefined> {
+    const { rows: [row] } = await serialized(pool, ERASURE_LOCK, db => db.query<{ ids: string[], found: boolean }>(`
         WITH links AS (DELETE FROM checkout.links WHERE ${inMailbox("email")} RETURNING id),
              buyers AS (DELETE FROM checkout.buyers WHERE ${inMailbox("email")} RETURNING user_id),
              actions AS (UPDATE checkout.actions SET staff = 'erased' WHERE ${inMailbox("staff")} RETURNING id),
+             erasure AS (
+                INSERT INTO checkout.erasures VALUES (checkout.digest_of($1)) ON CONFLICT (digest) DO UPDATE SET erased_at = now()),
              labels AS (
                 UPDATE checkout.sessions SET terms = jsonb_set(terms, '{extras}',
                     (SELECT jsonb_agg(extra || '{"label": "erased"}') FROM jsonb_array_elements(terms->'extras') AS extra))
                 WHERE user_id IN (TABLE buyers) AND terms->'extras' <> '[]')
         SELECT ARRAY(TABLE buyers) AS ids, EXISTS (TABLE buyers) OR EXISTS (TABLE links) OR EXISTS (TABLE actions) AS found`,
-    [email])
+    [email]))
     return row?.found ? row.ids : undefined
+}
+
+/** A catch-up can read older sessions than any event, so the digests stay until it has finished. */
+export async function deleteOldErasures(db: Queryable): Promise<void> {
+    await db.query(`
+        DELETE FROM checkout.erasures WHERE erased_at < now() - $1::interval
+            AND NOT EXISTS (SELECT FROM checkout.jobs WHERE queue = 'catch-up' AND due_at IS NOT NULL)`, [ERASURE_KEPT])
 }

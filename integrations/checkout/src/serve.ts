@@ -13,6 +13,7 @@ import { catchUp, requestCatchUp } from "./payments/catch-up.js"
 import { guardDeadline } from "./payments/deadline.js"
 import { openSession } from "./payments/open.js"
 import { reconcile } from "./payments/reconcile.js"
+import { deleteOldErasures } from "./personal-data.js"
 import { PLACES, type Service } from "./service.js"
 import { privateApp, publicApp } from "./web/apps.js"
 import { listen } from "./web/listen.js"
@@ -43,6 +44,7 @@ async function checkAtStart(service: Service, mailer: Mailer): Promise<{ refusal
 async function keepHouse(service: Service): Promise<void> {
     try {
         await deleteOldLinks(service.db)
+        await deleteOldErasures(service.db)
         for (const problem of (await service.jobs.summary()).problems) {
             const [queue] = problem.split(" ")
             await warnStaff(service, `failing ${queue}`, `Jobs of the kind "${queue}" keep failing. The service retries them, `

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict"
 import { execFileSync } from "node:child_process"
 import { after, test } from "node:test"
-import { Shop } from "./support/index.js"
+import { Shop, until } from "./support/index.js"
 import { assertOutcome, recordRefund, warehouseRows } from "./support/purchases.js"
 
 const shop = await Shop.start({ config: { stripe: { countries: ["NL"] } } })
@@ -52,4 +52,61 @@ test("payments under way at the dump or at the restore are completed, and an era
     }
     assert.deepEqual(await shop.query("SELECT FROM checkout.buyers WHERE email = $1", erased.email), [])
     await shop.assertBalanced()
+})
+
+test("neither the catch-up nor a late event undoes an erasure, but a purchase after the erasure is restored", async () => {
+    const known = await shop.signIn(sale), dump = takeDump()
+    const unknown = await shop.signIn(sale), returned = await shop.signIn(sale)
+    const buyers = [known, unknown, returned], checkouts = []
+    for (const buyer of buyers) {
+        const order = await shop.order(buyer)
+        await shop.admin.call("patchOrder", { path: { order }, body: { extras: [{ label: "Engraving", amount: 500 }] } })
+        checkouts.push(await shop.startPayment(buyer))
+    }
+    await restore(dump)
+    assert.notEqual((await shop.signIn(sale, returned.email)).userId, returned.userId)
+    for (const { email } of buyers) await shop.service.run("erase", email.replace("@", "+tag@"), "--yes")
+    const erasedAt = Date.now(), afterErasure = takeDump()
+    const assertErased = async () => {
+        await shop.assertBalanced()
+        assert.deepEqual(await shop.query(`
+            SELECT state, email, terms->'extras'->0->>'label' AS label
+            FROM checkout.sessions LEFT JOIN checkout.buyers USING (user_id) WHERE user_id = ANY($1)`,
+        buyers.map(buyer => buyer.userId)), Array(3).fill({ state: "paid", email: null, label: "erased" }))
+    }
+    for (const checkout of checkouts) checkout.pay()
+    await assertErased()
+
+    await until("Stripe's next second", () => Date.now() > erasedAt + 1000)
+    const again = await shop.signIn(sale, known.email), order = await shop.order(again), checkout = await shop.startPayment(again)
+    checkout.pay()
+    await restore(afterErasure)
+    await assertErased()
+    assert.equal((await shop.query("SELECT FROM checkout.deliveries WHERE order_id = $1", order)).length, 1)
+
+    await shop.query("UPDATE checkout.erasures SET erased_at = erased_at - interval '31 days'")
+    await shop.service.stop()
+    await shop.service.start()
+    await until("old erasures to be forgotten", async () => (await shop.query("TABLE checkout.erasures")).length === 0)
+})
+
+test("the catch-up skips the account's unpaid sessions and those that it has read before, and logs its end", async () => {
+    const { given } = (await shop.reachCheckout(sale)).checkout
+    const other = await shop.sibling({ serve: false }), { sessions, requests, webhooks, url } = other.stripe
+    webhooks.drop()
+    for (let number = 0; number < 300; number++) {
+        const foreign = sessions.create({ ...given, metadata: {}, expires_at: undefined }, url)
+        foreign.session.created -= 2 * 24 * 3600
+        if (number % 2 === 0) foreign.pay()
+    }
+    for (const pages of [2, 1]) {
+        requests.length = other.service.log.length = 0
+        await other.service.start()
+        await other.idle()
+        // The check of the key makes one more request.
+        await until("the requests", () => requests.length > pages)
+        await other.service.stop()
+        assert.equal(requests.length, pages + 1)
+        assert.equal(other.service.log.filter(line => line.includes("caught up with Stripe")).length, 1)
+    }
 })

@@ -8,7 +8,7 @@ import { PLACES } from "../src/service.js"
 import { Admission } from "../src/web/admission.js"
 import { formatTime } from "../src/words/index.js"
 import { rush } from "./drill/rush.js"
-import { type Buyer, locationOf, type Operation, Shop, Signal, STAFF, until } from "./support/index.js"
+import { type Buyer, locationOf, type Operation, type Purchase, Shop, Signal, STAFF, until } from "./support/index.js"
 import { afterWaiting, assertOutcome, cancel, recordRefund } from "./support/purchases.js"
 import { thinBody } from "./support/stripe/webhooks.js"
 
@@ -25,6 +25,29 @@ const deadlineOf = async (order: string) => Date.parse((await shop.getOrder(orde
 /** Stripe responds with 429 until the returned function is called. */
 function limit(operation: Operation, { email }: Pick<Buyer, "email">): () => void {
     return shop.stripe.hook({ before: request => request.operation === operation && request.email === email ? 429 : undefined })
+}
+
+/** A buyer at the payment page who has used up the credited waits. An unread payment extends this deadline immediately. */
+async function withoutCredit(at: Shop): Promise<Purchase> {
+    const buyer = await at.signIn(await at.createSale({ payment_timeout_ms: 120_000, pending_payment_timeout_ms: 120_000 }))
+    await at.query("INSERT INTO checkout.waits VALUES ($2, $1, $2, 'ended', 3, now(), now(), true)", buyer.sale, buyer.userId)
+    return { buyer, email: buyer.email, order: await at.order(buyer), checkout: await at.startPayment(buyer) }
+}
+
+/** Whether the last event of `act` extends the deadline while Stripe cannot be read. The shop must drop Stripe's own events. */
+async function isExtendedBy(at: Shop, { order }: Purchase, style: "thin" | "snapshot", act: () => void): Promise<boolean> {
+    await at.idle()
+    const { webhooks } = at.stripe, readable = new Signal(), first = await deadlineOf(order)
+    at.stripe.hook({ before: () => readable.fired })
+    act()
+    const notice = webhooks.history.at(-1) ?? assert.fail()
+    await webhooks.post(style === "thin" ? thinBody(notice) : notice.body)
+    await until("the deadline job", async () =>
+        (await at.query("SELECT FROM checkout.jobs WHERE queue = 'deadline' AND due_at <= now()")).length === 0)
+    const deadline = await deadlineOf(order)
+    readable.fire()
+    await at.idle()
+    return deadline > first
 }
 
 describe("Stripe", { concurrency: true }, () => {
@@ -251,6 +274,38 @@ describe("Stripe", { concurrency: true }, () => {
         await assertOutcome(other, purchase, { ...PAID, refunded: 490, refunds: [490], mails: ["receipt", "refunded"] })
         other.configure({ stripe: { countries: ["DE", "CU"] } })
         assert.match(await check(2), /^wrong +stripe.countries: Stripe refuses/m)
+    })
+})
+
+test("after the credited waits", async t => {
+    const other = await shop.sibling({ config: { stripe: { promotion_codes: true } } })
+    other.stripe.webhooks.drop()
+
+    await t.test("a fully discounted purchase keeps its unit until it is read", async () => {
+        const purchase = await withoutCredit(other), { checkout } = purchase
+        assert.ok(await isExtendedBy(other, purchase, "snapshot", () => checkout.pay({ code: "FREE" })))
+        assert.equal(checkout.session.payment_status, "no_payment_required")
+        await assertOutcome(other, purchase, { ...PAID, kept: 0 })
+    })
+
+    await t.test("a thin event protects a card payment", async () => {
+        const purchase = await withoutCredit(other)
+        assert.ok(await isExtendedBy(other, purchase, "thin", () => purchase.checkout.pay()))
+        await assertOutcome(other, purchase, PAID)
+    })
+
+    await t.test("thin events protect three debits that fail, and then only one that has succeeded", async () => {
+        const purchase = await withoutCredit(other), debit = () => purchase.checkout.pay({ method: "sepa_debit" })
+        for (let round = 0; round < 3; round++) {
+            assert.ok(await isExtendedBy(other, purchase, "thin", debit))
+            assert.ok(!await isExtendedBy(other, purchase, "thin", () => purchase.checkout.fail()))
+            await cancel(other, purchase.order)
+            purchase.order = await other.order(purchase.buyer)
+            purchase.checkout = await other.startPayment(purchase.buyer)
+        }
+        assert.ok(!await isExtendedBy(other, purchase, "thin", debit))
+        assert.ok(await isExtendedBy(other, purchase, "thin", () => purchase.checkout.succeed()))
+        await assertOutcome(other, purchase, PAID)
     })
 })
 

@@ -5,10 +5,11 @@
  * holdfast cannot shorten a deadline, so the deadline job extends it in small steps, and only when it is near.
  */
 import { HoldfastError, type Schemas } from "@holdfast/client"
+import type { Queryable } from "../database.js"
 import type { Job } from "../jobs.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
-import { findSessions, isLeftFromTestMode, isUnread } from "./sessions.js"
+import { findSessions, isLeftFromTestMode, isUnread, type SessionRow } from "./sessions.js"
 import { findWait, type Wait } from "./waits.js"
 
 type Order = Schemas["Order"]
@@ -19,6 +20,8 @@ const RESERVE_MS = 30_000
 const PAID_RESERVE_MS = 120_000
 /** If Stripe is unavailable for longer, the units go back on sale. */
 const WAIT_MAX_MS = 3600_000
+/** After so many debits in a sale that have brought no money, a buyer's completed session is presumed to be another. */
+const UNPAID_DEBITS_MAX = 3
 
 function deadlineOf(order: Order): number {
     return Date.parse(order.pay_by ?? "")
@@ -64,12 +67,23 @@ export async function creditWait(service: Service, sale: Sale, order: Order, wai
     if (wait.credited) await extend(service, order, promisedDeadline(sale, order, wait).getTime() + graceOf(sale))
 }
 
+async function isPresumedPaid(db: Queryable, unread: SessionRow[]): Promise<boolean> {
+    if (unread.some(row => row.announced === "paid")) return true
+    const completed = unread.find(row => row.announced === "completed")
+    if (!completed) return false
+    const { rows: unpaidDebits } = await db.query(`
+        SELECT FROM checkout.sessions
+        WHERE user_id = $1 AND sale_id = $2 AND announced IS NOT NULL AND state IN ('pending', 'ended')`,
+    [completed.user_id, completed.sale_id])
+    return unpaidDebits.length < UNPAID_DEBITS_MAX
+}
+
 /** The deadline job. Its key is the order's ID. */
 export async function guardDeadline(service: Service, { key, db }: Job): Promise<Date | undefined> {
     const wait = await findWait(db, key)
     const isWaiting = wait?.state === "waiting" && wait.credited && Date.now() - wait.since.getTime() < WAIT_MAX_MS
     const unread = (await findSessions(db, "order_id", key)).filter(row => isUnread(row) && !isLeftFromTestMode(service, row.id))
-    const isPaid = unread.some(row => row.announced === "paid")
+    const isPaid = await isPresumedPaid(db, unread)
     // Without the limit on credited waits, one failing debit after another would hold the units forever.
     const isSubmitted = unread.length > 0 && wait?.credited !== false
     if (!isWaiting && !isPaid && !isSubmitted) return

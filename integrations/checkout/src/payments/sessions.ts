@@ -42,8 +42,11 @@ export interface SessionRow {
     state: "open" | "pending" | "ended" | "paid" | "to_return"
     /** Of the payment page. The sessions of earlier releases lack it. */
     url: string | null
-    /** What Stripe has announced. It keeps the order from expiring, but only a read of the session pays the order. */
-    announced: "submitted" | "paid" | null
+    /**
+     * What Stripe has announced. It keeps the order from expiring, but only a read of the session pays the order. A thin
+     * event only says completed, which can mean paid or that a debit was submitted.
+     */
+    announced: "completed" | "submitted" | "paid" | null
     payment_intent: string | null
     /** The refunds that the shop has paid without Stripe. It is a bigint. */
     manual_refunds: string
@@ -111,12 +114,16 @@ export async function requestPaymentJob({ db, jobs }: Service, row: SessionRow):
     if (row.state !== "ended") await jobs.request(db, "payment", row.id, { priority: isUnread(row) ? URGENT : 0 })
 }
 
+function announcementOf({ payment_status }: Partial<Stripe.Checkout.Session>): SessionRow["announced"] {
+    if (payment_status === undefined) return "completed"
+    return payment_status === "paid" || payment_status === "no_payment_required" ? "paid" : "submitted"
+}
+
 /** Runs the payment job of a session that has changed at Stripe. */
 export async function sessionChanged(service: Service, session: Partial<Stripe.Checkout.Session> & { id: string }): Promise<void> {
     if (session.status === "complete") {
-        const isPaid = session.payment_status === "paid" || session.payment_status === "no_payment_required"
         await service.db.query("UPDATE checkout.sessions SET announced = $2 WHERE id = $1 AND announced IS DISTINCT FROM 'paid'",
-            [session.id, isPaid ? "paid" : "submitted"])
+            [session.id, announcementOf(session)])
     }
     await reconcileSoon(service, "id", session.id)
 }

@@ -4,5 +4,6 @@ import signIn from "./2-sign-in.js"
 import payments from "./3-payments.js"
 import holds from "./4-holds.js"
 import staff from "./5-staff.js"
+import erasures from "./6-erasures.js"
 
-export const MIGRATIONS = [first, signIn, payments, holds, staff]
+export const MIGRATIONS = [first, signIn, payments, holds, staff, erasures]

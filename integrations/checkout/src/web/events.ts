@@ -15,6 +15,12 @@ interface ThinEvent {
     related_object?: { id: string } | null
 }
 
+/** What the type of a thin event says about its session. */
+const THIN_STATES = new Map<string, Partial<Stripe.Checkout.Session>>([
+    ["v1.checkout.session.completed", { status: "complete" }],
+    ["v1.checkout.session.async_payment_succeeded", { status: "complete", payment_status: "paid" }],
+])
+
 const THIN_ADVICE = "A Stripe endpoint sends thin events, but the service needs the payload style \"Snapshot\". Delete that "
     + "endpoint, and make sure that stripe.webhook_secret_file has the secret of one with snapshot events."
 const SIGNATURE_ADVICE = "An event about a payment had no valid signature. If Stripe's dashboard shows failed deliveries, "
@@ -51,8 +57,7 @@ async function reportBadSignature(service: Service, body: string): Promise<void>
 async function receiveThinEvent(service: Service, { type, related_object }: ThinEvent): Promise<void> {
     service.log.warn(THIN_ADVICE)
     await warnStaff(service, "thin events", THIN_ADVICE)
-    const status = type === "v1.checkout.session.completed" ? "complete" : null
-    if (related_object) await sessionChanged(service, { id: related_object.id, status })
+    if (related_object) await sessionChanged(service, { ...THIN_STATES.get(type), id: related_object.id })
 }
 
 /** It reads only IDs, statuses, metadata and the buyer, so the API version of the endpoint does not matter. */

@@ -69,8 +69,7 @@ export class Api {
         case "POST /v1/checkout/sessions/ID/expire":
             return this.onSession("sessions.expire", id, parameters)
         case "GET /v1/checkout/sessions":
-            return this.list("sessions.list", url, parameters, intent => [...this.sessions.all.values()]
-                .map(({ session }) => session).filter(session => !intent || session.payment_intent === intent))
+            return this.listSessions(url, parameters)
         case "POST /v1/payment_intents/ID": {
             const { metadata } = schemas.parse(schemas.intentUpdate, parameters), { intent, email } = this.payments.get(id)
             const execute = () => Object.assign(intent, { metadata: { ...intent.metadata, ...metadata } })
@@ -98,6 +97,16 @@ export class Api {
             return show(checkout)
         }
         return { operation, email: checkout.session.customer_email, execute }
+    }
+
+    private listSessions(url: URL, parameters: unknown): Call {
+        const given = schemas.parse(schemas.sessionList, parameters), { payment_intent: intent, status, created } = given
+        const matching = () => [...this.sessions.all.values()].map(({ session }) => session)
+            .filter(session => !intent || session.payment_intent === intent)
+            .filter(session => !status || session.status === status)
+            .filter(session => !created || session.created >= created.gte)
+        const email = intent === undefined ? null : this.payments.get(intent).email
+        return { operation: "sessions.list", email, execute: () => page(url.pathname, matching(), given) }
     }
 
     private list(operation: Operation, url: URL, parameters: unknown, all: (intent?: string) => { id: string }[]): Call {

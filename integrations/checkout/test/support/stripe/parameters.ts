@@ -79,6 +79,11 @@ export const list = z.strictObject({
     payment_intent: text().optional(),
 }) satisfies z.ZodType<Stripe.Checkout.SessionListParams & Stripe.RefundListParams & Stripe.DisputeListParams>
 
+export const sessionList = list.extend({
+    status: z.enum(["open", "complete", "expired"]).optional(),
+    created: z.strictObject({ gte: integer(0) }).optional(),
+}) satisfies z.ZodType<Stripe.Checkout.SessionListParams>
+
 export const intentUpdate = z.strictObject({ metadata }) satisfies z.ZodType<Stripe.PaymentIntentUpdateParams>
 
 export const refundCreate = z.strictObject({
