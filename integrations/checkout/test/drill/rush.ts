@@ -7,6 +7,12 @@ import { LIMITS } from "../support/stripe/account.js"
 
 export const SLOW_STRIPE = { limits: LIMITS.sandbox, latencyMs: 400 }
 
+/**
+ * The service responds within 12 s, and the gateway gives up after 20 s. If the machine has kept the service from running
+ * for the difference, a timeout says nothing about the service, and the buyer reloads.
+ */
+const STARVED_MS = 8000
+
 /** Throws if a buyer sees an error or loses a unit, and returns the figures. */
 export async function rush(shop: Shop, buyers: number) {
     const sale = await shop.createSale({ units: buyers }), { account, requests, sessions } = shop.stripe
@@ -20,12 +26,18 @@ export async function rush(shop: Shop, buyers: number) {
     }))
     Object.assign(account, SLOW_STRIPE)
     const start = performance.now(), earlier = requests.length, seconds = () => Math.round((performance.now() - start) / 1000)
-    let waitingPages = 0, slowestSeconds = 0
+    let waitingPages = 0, slowestSeconds = 0, starvedRequests = 0
     const checkouts = await Promise.all(links.map(async (link, number): Promise<Checkout> => {
         const client = { "x-forwarded-for": `10.0.${number >> 8}.${number & 255}` }
         for (;;) {
-            const sentAt = seconds(), response = await shop.fetch(link, undefined, client)
+            const sentAt = seconds(), { cpuWaitMs } = shop.service
+            const response = await shop.fetch(link, undefined, client)
             slowestSeconds = Math.max(slowestSeconds, seconds() - sentAt)
+            if (response.status === 504 && shop.service.cpuWaitMs - cpuWaitMs >= STARVED_MS) {
+                starvedRequests++
+                await response.text()
+                continue
+            }
             if (response.status !== 202) return sessions.get(path.basename(await locationOf(response)))
             waitingPages++
             await response.text()
@@ -42,6 +54,6 @@ export async function rush(shop: Shop, buyers: number) {
     await shop.idle()
     return {
         allAtStripeSeconds, allPaidSeconds, slowestSeconds, waitingPages, requests: requests.length - earlier,
-        limited: account.limited,
+        limited: account.limited, starvedRequests,
     }
 }

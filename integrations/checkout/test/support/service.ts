@@ -1,6 +1,7 @@
 // holdfast-checkout as a child process.
 import { type ChildProcess, spawn } from "node:child_process"
 import { once } from "node:events"
+import { readFileSync } from "node:fs"
 import { createInterface } from "node:readline"
 import { text } from "node:stream/consumers"
 import { fileURLToPath } from "node:url"
@@ -22,6 +23,11 @@ export class Service {
 
     get pid(): number | undefined {
         return this.running?.child.pid
+    }
+
+    /** How long the main thread has been ready to run without getting a CPU. */
+    get cpuWaitMs(): number {
+        return Number(readFileSync(`/proc/${this.pid}/schedstat`, "utf8").split(" ")[1]) / 1e6
     }
 
     /** Starts `serve`, and waits until it is ready. */
