@@ -1,5 +1,6 @@
 // Tracking lists as spreadsheets and carriers write them.
 import assert from "node:assert/strict"
+import { readFileSync } from "node:fs"
 import { test } from "node:test"
 import { readTrackingList } from "../src/staff/tracking-list.js"
 import { workbook } from "./support/workbook.js"
@@ -12,6 +13,12 @@ async function read(file: string | Buffer): Promise<string[]> {
     return [...entries.flatMap(({ order, parcels }) => parcels.map(parcel => `${order}/${parcel.carrier}/${parcel.tracking}`)),
         ...problems.map(({ row, message }) => `${row}: ${message}`)]
 }
+
+test("the guide's example has one parcel for its first order and two for its second", async () => {
+    const guide = readFileSync(new URL("../../../../docs/guides/staff-page.md", import.meta.url), "utf8")
+    assert.deepEqual(await read(/```text\n([^`]+)```/.exec(guide)?.[1] ?? assert.fail("the guide has no example")),
+        [`${A}/DHL/00340434161094042557`, `${B}/FedEx/771234567891`, `${B}/FedEx/771234567892`])
+})
 
 test("all usual forms of a list give the same parcels", async () => {
     for (const [name, file] of Object.entries({
