@@ -146,7 +146,7 @@ def check_interruption(checkout, backup):
 
 def check_restored(checkout, backup, dump, buyers):
     done = PLAIN.ctl(*checkout.host.words(backup), "-o", "json")
-    for advice in ("min old).", "restart the checkout service", "must begin with pi_", "Mark them as shipped"):
+    for advice in ("min old).", "restart the checkout service", "must begin with pi_", "Mark them as shipped", "caught up"):
         assert advice in done.stderr, done.stderr
     result = json.loads(done.stdout)["checkout"]
     assert result["state"] == "restored" and round(unix_time(result["time"]) * 1000) == time_ms(dump), result

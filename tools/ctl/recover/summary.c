@@ -47,7 +47,7 @@ static void explain_checkout(const struct recovery *r)
                 "The checkout service's database was restored from %s.\n"
                 "Orders that were shipped since then are on the warehouse list again.\n"
                 "Mark them as shipped, and repeat later address corrections and erasures.\n"
-                "First let the service read the later purchases from Stripe, which it logs.\n",
+                "Do so when the service has logged 'caught up with Stripe'.\n",
                 text_cstring(&dump));
         if (r->ending != ENDING_ON_HOLD) {
             fprintf(stderr, "Start that service: see docs/operations/backup-and-restore.md.\n");
