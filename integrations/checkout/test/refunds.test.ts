@@ -1,5 +1,6 @@
 // Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
 import assert from "node:assert/strict"
+import { randomUUID } from "node:crypto"
 import { after, before, describe, test } from "node:test"
 import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
@@ -81,6 +82,28 @@ function release({ checkout }: Purchase, seen: string): Promise<boolean> {
     const pool = new pg.Pool({ connectionString: shop.postgresUrl })
     return releaseHold(pool, checkout.id, seen).finally(() => pool.end())
 }
+
+async function forgetTotals(): Promise<void> {
+    const holdfast = new Holdfast({ url: shop.cluster.url })
+    await Promise.all(Array.from({ length: 8 }, async () => {
+        for (let other = 0; other < TOTALS_KEPT / 8; other++) {
+            await holdfast.reportPayment({
+                type: "payment.refunded", payment_id: randomUUID(), refunded_amount: 0, currency: "EUR",
+                as_of: new Date().toISOString(),
+            }, shop.cluster.secret("payment-webhook"))
+        }
+    }))
+}
+
+/** Leaves the session as the migration leaves one of a release that did not store its reports. */
+async function upgrade({ checkout }: Purchase): Promise<void> {
+    await shop.idle()
+    await shop.query("UPDATE checkout.sessions SET reported = NULL, unmarked_until = now() WHERE id = $1", checkout.id)
+}
+
+const win = ({ payment }: Paid) => payment.closeDispute(payment.disputes[0] ?? assert.fail("there is no dispute"), "won")
+
+const TO_CHECK = "its refunds need to be checked"
 
 describe("money that goes back", { concurrency: true }, () => {
     describe("a refund that is recorded in holdfast", { concurrency: true }, () => {
@@ -348,10 +371,12 @@ describe("money that goes back", { concurrency: true }, () => {
                 await refund(paid)
                 await assertOutcome(shop, paid, { ...WITHDRAWN, alerts: 1 })
                 paid.payment.closeDispute(paid.payment.disputes[0] ?? assert.fail(), end)
-                await assertOutcome(shop, paid, { ...end === "won" ? afterRefunds() : WITHDRAWN, alerts: 1 })
-                if (end === "lost") return
+                if (end === "lost") return assertOutcome(shop, paid, { ...WITHDRAWN, alerts: 1 })
+                await assertOutcome(shop, paid, { ...afterRefunds(), alerts: 2 })
+                assert.match(alertsOf(shop, paid)[1] ?? "", /Record it again.*Amount: €120\.00/s)
+                await assertHold(paid, TO_CHECK)
                 await refund(paid) // as the mail advises
-                await assertOutcome(shop, paid, { ...afterRefunds(12_000), alerts: 1 })
+                await assertOutcome(shop, paid, { ...afterRefunds(12_000), alerts: 2 })
             })
 
             test(`about a part blocks a recorded refund, and is ${end}`, async () => {
@@ -513,13 +538,7 @@ test("money that comes back after holdfast has forgotten the payment's total is 
     owing.payment.dispute(5000)
     await refund(cancelled, 4000)
     await refund(owing, 2000)
-    const holdfast = new Holdfast({ url: shop.cluster.url })
-    for (let other = 0; other < TOTALS_KEPT; other++) {
-        await holdfast.reportPayment({
-            type: "payment.refunded", payment_id: `other-${other}`, refunded_amount: 0, currency: "EUR",
-            as_of: new Date().toISOString(),
-        }, shop.cluster.secret("payment-webhook"))
-    }
+    await forgetTotals()
     // holdfast takes the repeated report of a forgotten chargeback for a refund by the shop.
     repeated.payment.advanceDispute(repeated.payment.disputes[0]!, "under_review")
     await shop.idle()
@@ -530,6 +549,70 @@ test("money that comes back after holdfast has forgotten the payment's total is 
     await assertOutcome(shop, cancelled, { ...afterRefunds(), refunds: [4000], mails: mails(1), alerts: 2 })
     await refund(won, 1000)
     await assertOutcome(shop, won, { ...afterRefunds(1000), alerts: 1 })
+})
+
+describe("a won dispute whose total holdfast has forgotten", { concurrency: true }, () => {
+    let overlapped: Paid, separate: Paid, overtaken: Paid, unknown: Paid
+
+    before(async () => {
+        [overlapped, separate, overtaken, unknown] = await Promise.all([buy(), buy(), buy(), buy()])
+        for (const { payment } of [separate, overtaken, unknown]) payment.refund(3000)
+        await shop.idle()
+        await shop.service.kill()
+        for (const { order } of [overlapped, overtaken]) await recordRefund(shop, order, { amount: 3000 })
+        overlapped.payment.refund(3000)
+        overtaken.payment.dispute(9000)
+        for (const { payment } of [separate, unknown]) payment.dispute(5000)
+        await shop.service.start()
+        await shop.idle()
+        overlapped.payment.dispute(9000)
+        await Promise.all([refund(separate, 3000), refund(unknown, 3000)])
+        await upgrade(unknown)
+        await forgetTotals()
+        for (const paid of [overlapped, separate, overtaken, unknown]) win(paid)
+    })
+
+    test("does not repeat a recorded refund that staff made at Stripe", () =>
+        assertOutcome(shop, overlapped, { ...afterRefunds(3000), alerts: 2 }))
+
+    test("pays a refund that was recorded in addition to one at Stripe", async () => {
+        for (const paid of [separate, overtaken]) {
+            await assertOutcome(shop, paid, { ...afterRefunds(3000, 3000), alerts: 2 })
+            assert.match(alertsOf(shop, paid)[0] ?? "", /is disputed.*Amount: €30\.00/s)
+        }
+    })
+
+    test("holds the order and asks the staff if the service cannot know which of the two it was", async () => {
+        await assertOutcome(shop, unknown, { ...afterRefunds(3000), alerts: 2 })
+        assert.match(alertsOf(shop, unknown)[1] ?? "", /record a refund again.*Amount: €80\.00/s)
+        assert.equal(await release(unknown, TO_CHECK), true)
+        await refund(unknown, 3000) // as the mail advises
+        await assertOutcome(shop, unknown, { ...afterRefunds(3000, 3000), alerts: 2 })
+        await assertHold(unknown, null)
+    })
+})
+
+describe("a won dispute about all of a payment that was partly refunded at Stripe", { concurrency: true }, () => {
+    for (const when of ["before", "after"]) test(`allows later refunds if the upgrade came ${when} it`, async () => {
+        const paid = await buy()
+        paid.payment.refund(2000)
+        await (when === "before" ? upgrade(paid) : shop.idle())
+        paid.payment.dispute(12_000)
+        await shop.idle()
+        win(paid)
+        await (when === "after" ? upgrade(paid) : shop.idle())
+        await refund(paid, 1500)
+        await assertOutcome(shop, paid, afterRefunds(2000, 1500))
+    })
+})
+
+test("a refund that was cancelled before the upgrade does not take back the next one", async () => {
+    const paid = await buy()
+    await refund(paid, 1500)
+    paid.payment.cancelRefund(lastRefund(paid))
+    await upgrade(paid)
+    await refund(paid, 1500)
+    await assertOutcome(shop, paid, { ...afterRefunds(1500), refunds: [1500, 1500], mails: mails(2), alerts: 1 })
 })
 
 test("if both sides refund while the service is down, staff are asked whether the buyer is to get both", async () => {

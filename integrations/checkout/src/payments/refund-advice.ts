@@ -25,9 +25,13 @@ export const ADVICE = {
         + `refund. ${NO_MORE} Refund it in Stripe's dashboard, or run \`holdfastctl payment returned\` if you keep the money.`,
     unfunded: "Your Stripe balance does not cover a refund, so the buyer does not have the money yet. Add funds at Stripe, "
         + "which then completes the refund. Do not refund it again.",
-    stale: "The amount below came back after a dispute or a cancelled refund, but holdfast still counted it as refunded. The "
-        + "service is correcting the order, and does not pay this amount. Check the order, and record a refund again if one "
-        + "that you owe the buyer is missing.",
+    stale: "Money came back after a dispute or a refund that was not completed. holdfast still counted the amount below as "
+        + "refunded, but the service cannot confirm that you owe it. The service removes it from the order's refunds, and does "
+        + "not pay it. The order is on hold. Compare it with the payment at Stripe, record a refund again if one that you owe "
+        + "the buyer is missing, and release the order on the staff page.",
+    dropped: "When money came back after a dispute or a cancelled refund, holdfast also removed a recorded refund that the "
+        + "buyer has not received. Record it again, unless you have already done so or no longer owe it. The order is on hold "
+        + "until you release it on the staff page.",
     overlap: "Money went back at Stripe while a refund that is recorded in holdfast had not been made yet. The amount below "
         + "was counted towards that refund, so the buyer gets it only once. If the buyer is to get both, record another "
         + "refund of this amount. Otherwise do nothing.",

@@ -1,8 +1,8 @@
 /**
  * Decides what to report, refund, hold and tell the staff about one payment. It does no I/O; refunds.ts executes the plans.
  *
- * The service keeps no ledger. It first tells holdfast the total that has gone back according to Stripe. Whatever
- * holdfast then has beyond that total is still owed to the buyer. Amounts are in holdfast's minor units.
+ * The service first tells holdfast the total that has gone back according to Stripe. Whatever holdfast then has beyond
+ * that total is still owed to the buyer, once `checkDebt` has confirmed it. Amounts are in holdfast's minor units.
  */
 import type { Schemas } from "@holdfast/client"
 import type { Hold } from "./holds.js"
@@ -38,6 +38,8 @@ interface Accepted {
     lines: Schemas["Order"]["lines"]
     /** The sum of all refunds that the shop has ever recorded for Stripe to execute. */
     recorded: number
+    /** See `Debt`. */
+    due: number
 }
 
 /** Staff get one mail for each `occasion` of a problem, unless its amount is 0 or less. */
@@ -61,6 +63,25 @@ export interface Report {
     refundIds: string[]
 }
 
+/** What the service knew when it last agreed with holdfast on what the buyer is owed. */
+export interface Checkpoint {
+    /** Added to the recorded refunds less those begun at Stripe, this gives what was due. */
+    offset: number
+    /** The money that had come back to the shop, less what holdfast had subtracted from the order's refunds. */
+    unsubtracted: number
+}
+
+interface Debt {
+    /** What the buyer is owed, including recorded refunds that a dispute hides in holdfast. */
+    due: number
+    /** What holdfast counts as owed, but the service cannot trace to a recorded refund. It must not be paid. */
+    stale: number
+    /** What was due, but holdfast has removed together with money that came back. */
+    dropped: number
+    /** Valid only if nothing is stale. */
+    checkpoint: Checkpoint
+}
+
 const inState = (money: Money, ...states: Refund["state"][]) => money.refunds.filter(refund => states.includes(refund.state))
 const effective = (money: Money) => inState(money, "sent", "waiting", "unfunded")
 const own = (refunds: Refund[]) => refunds.filter(refund => refund.own)
@@ -77,7 +98,8 @@ export function planReports(money: Money, last: Report | null): Report[] {
     const present = presentReport(money)
     const { total, disputed } = present
     // holdfast takes a recorded refund back only if it has seen it executed. Otherwise the service would make it again.
-    const unseen = sum(own(inState(money, "cancelled")).filter(refund => !last?.refundIds.includes(refund.id)))
+    const unseen = sum(own(inState(money, "cancelled"))
+        .filter(refund => !refund.beforeUpgrade && !last?.refundIds.includes(refund.id)))
     // An unchanged total has an effect only if holdfast has lost it in a restore, and then the dispute is new to holdfast.
     const byDispute = disputed !== (last?.disputed ?? 0) || disputed > 0 && total === last?.total
     const report: Report = { ...present, reason: byDispute ? "chargeback" : "refund" }
@@ -85,16 +107,36 @@ export function planReports(money: Money, last: Report | null): Report[] {
     return [{ ...report, total: Math.min(total + unseen, money.paid) }, present]
 }
 
+/** A cancelled refund withdraws the recorded refund that it was for, whereas a failed one leaves it due. */
+const begun = (refunds: Refund[]) => sum(refunds.filter(refund => refund.state !== "failed"))
+
+/** The arguments cover the time before the upgrade, if there was one. Nothing from that time is known to be due. */
+export function firstCheckpoint(refunds: Refund[], recorded: number): Checkpoint {
+    return { offset: begun(refunds) - recorded, unsubtracted: 0 }
+}
+
 /**
- * Money that has come back to the shop, but that holdfast still counts as refunded, because it had forgotten the payment's
- * previous total. It would otherwise look like a recorded refund. `entries` are all refunds of the order in holdfast.
+ * When money comes back, holdfast subtracts too little if it has forgotten the payment's total, and too much if it took a
+ * dispute for a recorded refund. Sums over the payment's life cannot show that, because they do not say whether a refund at
+ * Stripe replaced a recorded one. So the debt is carried forward from the last checkpoint: only a recorded refund raises it,
+ * and every new refund at Stripe lowers it. `entries` are all refunds of the order in holdfast.
  */
-export function staleAmount(money: Money, entries: { amount: number }[], recorded: number): number {
-    const cameBack = sum(inState(money, "cancelled")) + money.disputes.reduce((total, dispute) => total + dispute.reinstated, 0)
-    const takenBack = -sum(entries.filter(entry => entry.amount < 0))
-    const notMade = Math.max(recorded - sum(own([...effective(money), ...inState(money, "cancelled")])), 0)
-    const unexplained = sum(entries) - totalOf(money) - notMade
-    return Math.max(Math.min(cameBack - takenBack, unexplained), 0)
+export function checkDebt(money: Money, entries: { amount: number }[], recorded: number, last: Checkpoint): Debt {
+    const failed = sum(inState(money, "failed"))
+    const reinstated = money.disputes.reduce((total, dispute) => total + dispute.reinstated, 0)
+    const cameBack = sum(inState(money, "cancelled")) + failed + reinstated
+    const unsubtracted = cameBack + sum(entries.filter(entry => entry.amount < 0))
+    const balance = recorded - begun(money.refunds)
+    const carried = Math.max(balance + last.offset, 0)
+    const owed = Math.max(sum(entries) - totalOf(money), 0)
+    const due = sum(money.disputes) > 0 ? Math.max(owed, carried) : owed
+    return {
+        due,
+        stale: unsubtracted === last.unsubtracted ? 0 : Math.max(owed - carried, 0),
+        // After a failure, staff are told the whole debt anyway.
+        dropped: cameBack > 0 && failed === 0 ? Math.max(Math.min(carried, restOf(money)) - due, 0) : 0,
+        checkpoint: { offset: due - balance, unsubtracted },
+    }
 }
 
 /** holdfast lowers its amount only from a total that it knows. The reason "chargeback" would make it keep the amount. */
@@ -144,7 +186,7 @@ function coversUnit(money: Money, { order, lines }: Accepted): boolean {
 }
 
 function planAccepted(money: Money, standing: Accepted): Plan {
-    const { order, recorded } = standing
+    const { order, recorded, due } = standing
     const owed = Math.max(order.refunded_amount - totalOf(money), 0)
     const holds: Hold[] = []
     const alerts = alertsForEach(money, "cancelled")
@@ -156,7 +198,7 @@ function planAccepted(money: Money, standing: Accepted): Plan {
 
     const obstacle = obstacleOf(money)
     if (obstacle) {
-        alerts.push(blocked(money, obstacle, owed, recorded - sum(own(inState(money, "cancelled")))))
+        alerts.push(blocked(money, obstacle, due, recorded - sum(own(inState(money, "cancelled")))))
         return { refund: 0, alerts, holds }
     }
     // holdfast counts money that goes back at Stripe towards a recorded refund that the service has not made yet.

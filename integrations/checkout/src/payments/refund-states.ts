@@ -10,6 +10,7 @@ export interface Refund {
     amount: number
     /** The service has made it. Otherwise somebody has made it at Stripe. */
     own: boolean
+    beforeUpgrade: boolean
     /** A refund is `waiting` for the buyer's bank details, or `unfunded` until the shop's balance covers it. */
     state: "sent" | "waiting" | "unfunded" | "failed" | "cancelled"
 }
@@ -64,10 +65,12 @@ export function sum(items: { amount: number }[]): number {
 /** A refund with an unknown status counts as waiting, so it is neither repeated nor announced to the buyer. */
 export function parseRefund(refund: Stripe.Refund, unmarkedUntil: Date | null): Refund {
     const unfunded = refund.status === "pending" && refund.pending_reason === "insufficient_funds"
+    const beforeUpgrade = refund.created * 1000 <= (unmarkedUntil?.getTime() ?? 0)
     return {
         id: refund.id,
         amount: fromStripe(refund.amount, refund.currency),
-        own: Boolean(refund.metadata?.holdfast_refund) || refund.created * 1000 <= (unmarkedUntil?.getTime() ?? 0),
+        own: Boolean(refund.metadata?.holdfast_refund) || beforeUpgrade,
+        beforeUpgrade,
         state: unfunded ? "unfunded" : REFUND_STATES[refund.status ?? ""] ?? "waiting",
     }
 }

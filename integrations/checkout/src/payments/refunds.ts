@@ -13,7 +13,8 @@ import { toStripe } from "./currency.js"
 import { setHolds, type Hold } from "./holds.js"
 import { ADVICE, NO_PERMISSION } from "./refund-advice.js"
 import {
-    holdsAtStripe, planRefund, planReports, planStaleReport, staleAmount, type Alert, type Money, type Report, type Standing,
+    checkDebt, firstCheckpoint, holdsAtStripe, planRefund, planReports, planStaleReport,
+    type Alert, type Checkpoint, type Money, type Report, type Standing,
 } from "./refund-plan.js"
 import { OWN_REFUND, parseDispute, parseRefund, sum } from "./refund-states.js"
 import { nextReportTime, updateSession, type SessionRow } from "./sessions.js"
@@ -25,16 +26,21 @@ interface Payment {
     currency: string
 }
 
+type Entry = Schemas["OrderPayments"]["refunds"][number]
+
 /** The columns of a session that only this file reads. */
 interface Stored {
     hold_causes: string[]
-    reported: Report | null
+    reported: Report & { checkpoint?: Checkpoint } | null
     /** Older refunds count as the service's own. */
     unmarked_until: Date | null
 }
 
 /** The reason of a refund that the shop pays without Stripe. */
 const MANUAL = /^\s*manual\b/i
+
+/** The reason of a hold that only staff can end. Its causes start with this text. */
+const TO_CHECK = "its refunds need to be checked"
 
 /** An older order may have been pruned. */
 const LOST_AGE_MAX_MS = 30 * 24 * 3600_000
@@ -104,8 +110,13 @@ export class Refunds {
             throw new Error(`holdfast ignores the refunds of ${this.payment.id}: ${outcome.detail ?? outcome.reason}`)
         }
         this.listed = outcome.state === "to_return"
-        this.stored.reported = report
-        await this.db.query("UPDATE checkout.sessions SET reported = $2 WHERE id = $1", [this.row.id, report])
+        await this.store({ ...this.stored.reported, ...report })
+    }
+
+    private async store(reported: Stored["reported"]): Promise<void> {
+        if (isDeepStrictEqual(reported, this.stored.reported)) return
+        await this.db.query("UPDATE checkout.sessions SET reported = $2 WHERE id = $1", [this.row.id, reported])
+        this.stored.reported = reported
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
@@ -127,7 +138,7 @@ export class Refunds {
     async executeRecorded(order: Schemas["Order"] | undefined): Promise<void> {
         if (!order) return this.orderIsGone()
         if (order.refunded_amount === 0 && !this.row.as_of) {
-            return this.execute({ is: "accepted", order, lines: order.lines, recorded: 0 })
+            return this.execute({ is: "accepted", order, lines: order.lines, recorded: 0, due: 0 })
         }
         const { refunds } = await this.service.holdfast.call("getOrderPayments", { path: { order: order.order_id } })
         if (sum(refunds) !== order.refunded_amount) throw new NotYet("holdfast has not written the refund to PostgreSQL yet.")
@@ -141,16 +152,37 @@ export class Refunds {
             return this.executeRecorded(await this.service.order(order.order_id))
         }
         const recorded = sum(byShop) - this.money.manual
-        const stale = staleAmount(this.money, refunds, recorded)
+        const due = await this.confirmDebt(refunds, recorded)
+        const exchanged = order.replaced_by ? await this.service.order(order.replaced_by) : undefined
+        const { lines } = exchanged ?? order
+        await this.execute({ is: "accepted", order, lines, recorded, due })
+    }
+
+    private lastCheckpoint(entries: Entry[]): Checkpoint {
+        const { reported, unmarked_until: upgrade } = this.stored
+        if (reported?.checkpoint) return reported.checkpoint
+        const earlier = entries.filter(entry => upgrade && new Date(entry.refunded_at) <= upgrade)
+        const recorded = sum(earlier.filter(entry => entry.by !== "platform" && !MANUAL.test(entry.reason ?? "")))
+        return firstCheckpoint(this.money.refunds.filter(refund => refund.beforeUpgrade), recorded)
+    }
+
+    /** Returns what is due. The checkpoint is stored last, so that a run after a crash finds the same difference. */
+    private async confirmDebt(entries: Entry[], recorded: number): Promise<number> {
+        const { due, stale, dropped, checkpoint } = checkDebt(this.money, entries, recorded, this.lastCheckpoint(entries))
+        const occasion = String(entries.length)
+        if (stale > 0 || dropped > 0) {
+            await this.hold([...holdsAtStripe(this.money), { cause: `${TO_CHECK} ${occasion}`, reason: TO_CHECK }])
+        }
+        if (dropped > 0) await this.alert({ problem: "dropped", amount: dropped, occasion })
         if (stale > 0) {
-            await this.alert({ problem: "stale", amount: stale, occasion: String(refunds.length) })
+            await this.alert({ problem: "stale", amount: stale, occasion })
             await this.send(planStaleReport(this.money, stale))
             await this.report()
             throw new NotYet("holdfast counted money as refunded that has come back.")
         }
-        const exchanged = order.replaced_by ? await this.service.order(order.replaced_by) : undefined
-        const { lines } = exchanged ?? order
-        await this.execute({ is: "accepted", order, lines, recorded })
+        // Until the first report, the first checkpoint stays valid.
+        if (this.stored.reported) await this.store({ ...this.stored.reported, checkpoint })
+        return due
     }
 
     private async execute(standing: Standing): Promise<void> {
@@ -171,7 +203,10 @@ export class Refunds {
         await this.mailBuyer()
     }
 
-    private async hold(holds: Hold[]): Promise<void> {
+    private async hold(present: Hold[]): Promise<void> {
+        const lasting = this.stored.hold_causes
+            .filter(cause => cause.startsWith(TO_CHECK) && !present.some(hold => hold.cause === cause))
+        const holds = [...present, ...lasting.map(cause => ({ cause, reason: TO_CHECK }))]
         const causes = holds.map(hold => hold.cause)
         // The hold of an earlier release has no causes.
         if (this.row.hold === null && isDeepStrictEqual(causes, this.stored.hold_causes)) return
