@@ -39,7 +39,7 @@ interface Accepted {
     /** The sum of all refunds that the shop has ever recorded for Stripe to execute. */
     recorded: number
     /** See `Debt`. */
-    due: number
+    hidden: number
 }
 
 /** Staff get one mail for each `occasion` of a problem, unless its amount is 0 or less. */
@@ -72,8 +72,8 @@ export interface Checkpoint {
 }
 
 interface Debt {
-    /** What the buyer is owed, including recorded refunds that a dispute hides in holdfast. */
-    due: number
+    /** Recorded refunds that are due, but that holdfast does not show beyond the total while a dispute has the money. */
+    hidden: number
     /** What holdfast counts as owed, but the service cannot trace to a recorded refund. It must not be paid. */
     stale: number
     /** What was due, but holdfast has removed together with money that came back. */
@@ -131,7 +131,7 @@ export function checkDebt(money: Money, entries: { amount: number }[], recorded:
     const owed = Math.max(sum(entries) - totalOf(money), 0)
     const due = sum(money.disputes) > 0 ? Math.max(owed, carried) : owed
     return {
-        due,
+        hidden: due - owed,
         stale: unsubtracted === last.unsubtracted ? 0 : Math.max(owed - carried, 0),
         // After a failure, staff are told the whole debt anyway.
         dropped: cameBack > 0 && failed === 0 ? Math.max(Math.min(carried, restOf(money)) - due, 0) : 0,
@@ -186,7 +186,7 @@ function coversUnit(money: Money, { order, lines }: Accepted): boolean {
 }
 
 function planAccepted(money: Money, standing: Accepted): Plan {
-    const { order, recorded, due } = standing
+    const { order, recorded, hidden } = standing
     const owed = Math.max(order.refunded_amount - totalOf(money), 0)
     const holds: Hold[] = []
     const alerts = alertsForEach(money, "cancelled")
@@ -198,11 +198,12 @@ function planAccepted(money: Money, standing: Accepted): Plan {
 
     const obstacle = obstacleOf(money)
     if (obstacle) {
-        alerts.push(blocked(money, obstacle, due, recorded - sum(own(inState(money, "cancelled")))))
+        alerts.push(blocked(money, obstacle, owed + hidden, recorded - sum(own(inState(money, "cancelled")))))
         return { refund: 0, alerts, holds }
     }
     // holdfast counts money that goes back at Stripe towards a recorded refund that the service has not made yet.
-    const overlap = Math.min(recorded - sum(own(money.refunds)) - owed, sum(madeAtStripe(money)) + sum(money.disputes))
+    const counted = Math.max(recorded - sum(own(money.refunds)) - owed, hidden)
+    const overlap = Math.min(counted, sum(madeAtStripe(money)) + sum(money.disputes))
     alerts.push({ problem: "overlap", amount: Math.min(overlap, restOf(money) - owed), occasion: String(overlap) })
     return { refund: owed, alerts, holds }
 }

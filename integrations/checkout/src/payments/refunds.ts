@@ -138,7 +138,7 @@ export class Refunds {
     async executeRecorded(order: Schemas["Order"] | undefined): Promise<void> {
         if (!order) return this.orderIsGone()
         if (order.refunded_amount === 0 && !this.row.as_of) {
-            return this.execute({ is: "accepted", order, lines: order.lines, recorded: 0, due: 0 })
+            return this.execute({ is: "accepted", order, lines: order.lines, recorded: 0, hidden: 0 })
         }
         const { refunds } = await this.service.holdfast.call("getOrderPayments", { path: { order: order.order_id } })
         if (sum(refunds) !== order.refunded_amount) throw new NotYet("holdfast has not written the refund to PostgreSQL yet.")
@@ -152,10 +152,10 @@ export class Refunds {
             return this.executeRecorded(await this.service.order(order.order_id))
         }
         const recorded = sum(byShop) - this.money.manual
-        const due = await this.confirmDebt(refunds, recorded)
+        const hidden = await this.confirmDebt(refunds, recorded)
         const exchanged = order.replaced_by ? await this.service.order(order.replaced_by) : undefined
         const { lines } = exchanged ?? order
-        await this.execute({ is: "accepted", order, lines, recorded, due })
+        await this.execute({ is: "accepted", order, lines, recorded, hidden })
     }
 
     private lastCheckpoint(entries: Entry[]): Checkpoint {
@@ -166,9 +166,9 @@ export class Refunds {
         return firstCheckpoint(this.money.refunds.filter(refund => refund.beforeUpgrade), recorded)
     }
 
-    /** Returns what is due. The checkpoint is stored last, so that a run after a crash finds the same difference. */
+    /** Returns the hidden debt. The checkpoint is stored last, so that a run after a crash finds the same difference. */
     private async confirmDebt(entries: Entry[], recorded: number): Promise<number> {
-        const { due, stale, dropped, checkpoint } = checkDebt(this.money, entries, recorded, this.lastCheckpoint(entries))
+        const { hidden, stale, dropped, checkpoint } = checkDebt(this.money, entries, recorded, this.lastCheckpoint(entries))
         const occasion = String(entries.length)
         if (stale > 0 || dropped > 0) {
             await this.hold([...holdsAtStripe(this.money), { cause: `${TO_CHECK} ${occasion}`, reason: TO_CHECK }])
@@ -182,7 +182,7 @@ export class Refunds {
         }
         // Until the first report, the first checkpoint stays valid.
         if (this.stored.reported) await this.store({ ...this.stored.reported, checkpoint })
-        return due
+        return hidden
     }
 
     private async execute(standing: Standing): Promise<void> {
