@@ -1,7 +1,9 @@
 // Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
 import assert from "node:assert/strict"
 import { randomUUID } from "node:crypto"
+import { execFile } from "node:child_process"
 import { after, before, describe, test } from "node:test"
+import { promisify } from "node:util"
 import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import pg from "pg"
@@ -142,6 +144,19 @@ describe("money that goes back", { concurrency: true }, () => {
             await refund(paid)
             await assertOutcome(shop, paid, { ...afterRefunds(500, 8500), status: "refunded", refunded: 12_000 })
             paidOtherwise += 3000
+        })
+
+        test("as manual is left out after an erasure has deleted the reason of an earlier one", async () => {
+            const paid = await buy()
+            await refund(paid, 3000, "manual")
+            // holdfast itself erases a buyer only a day after the sale.
+            const erased = await promisify(execFile)("psql", [shop.cluster.postgresUrl("holdfast"), "-Xc",
+                `UPDATE holdfast.refunds SET reason = NULL WHERE order_id = holdfast.order_id('${paid.order}')`])
+            assert.equal(erased.stdout, "UPDATE 1\n")
+            await refund(paid, 2000, "manual")
+            await refund(paid, 1000)
+            await assertOutcome(shop, paid, { ...afterRefunds(1000), refunded: 6000 })
+            paidOtherwise += 5000
         })
 
         test("by a cheaper exchange is executed, and so is a refund of the new order", async () => {

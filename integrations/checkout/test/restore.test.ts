@@ -110,3 +110,18 @@ test("the catch-up skips the account's unpaid sessions and those that it has rea
         assert.equal(other.service.log.filter(line => line.includes("caught up with Stripe")).length, 1)
     }
 })
+
+test("if a manual refund after the dump displaces the next recorded one, staff are told and can record it again", async () => {
+    const purchase = await shop.buy(sale)
+    await recordRefund(shop, purchase.order, { amount: 1000 })
+    await shop.idle()
+    const dump = takeDump()
+    await recordRefund(shop, purchase.order, { amount: 3000, reason: "manual" })
+    await restore(dump)
+    await recordRefund(shop, purchase.order, { amount: 1500 })
+    await assertOutcome(shop, purchase,
+        { status: "paid", refunded: 4000, kept: 11_000, refunds: [1000], mails: ["receipt", "refunded"], alerts: 1 })
+    await recordRefund(shop, purchase.order, { amount: 1500 })
+    await assertOutcome(shop, purchase,
+        { status: "paid", refunded: 5500, kept: 9500, refunds: [1000, 1500], mails: ["receipt", "refunded", "refunded"], alerts: 1 })
+})

@@ -29,7 +29,7 @@ export const ADVICE = {
         + "refunded, but the service cannot confirm that you owe it. The service removes it from the order's refunds, and does "
         + "not pay it. The order is on hold. Compare it with the payment at Stripe, record a refund again if one that you owe "
         + "the buyer is missing, and release the order on the staff page.",
-    dropped: "When money came back after a dispute or a cancelled refund, holdfast also removed a recorded refund that the "
+    dropped: "After a won dispute, a cancelled refund or a restore, holdfast has removed a recorded refund that the "
         + "buyer has not received. Record it again, unless you have already done so or no longer owe it. The order is on hold "
         + "until you release it on the staff page.",
     overlap: "Money went back at Stripe while a refund that is recorded in holdfast had not been made yet. The amount below "

@@ -130,11 +130,13 @@ export function checkDebt(money: Money, entries: { amount: number }[], recorded:
     const carried = Math.max(balance + last.offset, 0)
     const owed = Math.max(sum(entries) - totalOf(money), 0)
     const due = sum(money.disputes) > 0 ? Math.max(owed, carried) : owed
+    // The total also falls if a restored database lacks a manual refund.
+    const mayHaveFallen = cameBack > 0 || unsubtracted < last.unsubtracted
     return {
         hidden: due - owed,
         stale: unsubtracted === last.unsubtracted ? 0 : Math.max(owed - carried, 0),
         // After a failure, staff are told the whole debt anyway.
-        dropped: cameBack > 0 && failed === 0 ? Math.max(Math.min(carried, restOf(money)) - due, 0) : 0,
+        dropped: mayHaveFallen && failed === 0 ? Math.max(Math.min(carried, restOf(money)) - due, 0) : 0,
         checkpoint: { offset: due - balance, unsubtracted },
     }
 }

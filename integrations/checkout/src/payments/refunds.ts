@@ -143,11 +143,7 @@ export class Refunds {
         const { refunds } = await this.service.holdfast.call("getOrderPayments", { path: { order: order.order_id } })
         if (sum(refunds) !== order.refunded_amount) throw new NotYet("holdfast has not written the refund to PostgreSQL yet.")
         const byShop = refunds.filter(refund => refund.by !== "platform")
-        const manual = sum(byShop.filter(refund => MANUAL.test(refund.reason ?? "")))
-        // The sum is stored and never falls, because erasing the buyer in holdfast deletes the reasons.
-        if (manual > this.money.manual) {
-            await updateSession(this.db, this.row, { manual_refunds: String(manual) })
-            this.money.manual = manual
+        if (await this.countManual(byShop) > 0) {
             await this.report()
             return this.executeRecorded(await this.service.order(order.order_id))
         }
@@ -156,6 +152,22 @@ export class Refunds {
         const exchanged = order.replaced_by ? await this.service.order(order.replaced_by) : undefined
         const { lines } = exchanged ?? order
         await this.execute({ is: "accepted", order, lines, recorded, hidden })
+    }
+
+    /**
+     * Returns the amount of new manual refunds. Their total never falls, because the buyer keeps the money even if a restore
+     * of holdfast loses an entry. The entries are remembered, because erasing the buyer in holdfast deletes their reasons.
+     */
+    private async countManual(byShop: Entry[]): Promise<number> {
+        const known = this.row.manual_entries
+        const entries = byShop.map(({ refunded_at, amount, reason }, index) => ({ id: `${index} ${refunded_at}`, amount, reason }))
+            .filter(({ id, reason }) => MANUAL.test(reason ?? "") || known?.ids.includes(id))
+        const present = { ids: entries.map(({ id }) => id), amount: sum(entries) }
+        if (isDeepStrictEqual(present, known)) return 0
+        const added = Math.max(present.amount - (known?.amount ?? this.money.manual), 0)
+        this.money.manual += added
+        await updateSession(this.db, this.row, { manual_refunds: String(this.money.manual), manual_entries: present })
+        return added
     }
 
     private lastCheckpoint(entries: Entry[]): Checkpoint {

@@ -50,6 +50,8 @@ export interface SessionRow {
     payment_intent: string | null
     /** The refunds that the shop has paid without Stripe. It is a bigint. */
     manual_refunds: string
+    /** Those of them that holdfast listed when they were last counted. */
+    manual_entries: { ids: string[], amount: number } | null
     /** When holdfast was last told a total of refunds. */
     as_of: Date | null
     /** Why the warehouse must not ship. */

@@ -1,4 +1,4 @@
-/** Recent erasures, and sessions whose completion was announced without the status of their payment. */
+/** Recent erasures, the manual refunds that were counted, and completions that thin events have announced. */
 export default `
     CREATE FUNCTION checkout.digest_of(address text) RETURNS bytea STABLE LANGUAGE sql AS $$
         SELECT sha256(convert_to(id || checkout.mailbox_of(address), 'UTF8')) FROM checkout.installation $$;
@@ -8,6 +8,7 @@ export default `
         erased_at timestamptz NOT NULL DEFAULT now());
 
     ALTER TABLE checkout.sessions
+        ADD manual_entries jsonb,
         DROP CONSTRAINT sessions_announced_check,
         ADD CHECK (announced IN ('completed', 'submitted', 'paid'));
 `
