@@ -14,7 +14,10 @@
  * would never learn that it had lost its vote. A removed node learns of its removal when it
  * reconnects: any member answers REMOVED with the index of its configuration, which counts only
  * if it is newer than the node's own. A refilling node ignores that, because its history may
- * contain an earlier removal of its id. */
+ * contain an earlier removal of its id.
+ *
+ * Whether a change is pending follows from the log and the peers. If only the proposing leader
+ * remembered it, a new leader could leave a configuration on a minority of its own voters. */
 #include "base/check.h"
 #include "raft/driver_internal.h"
 

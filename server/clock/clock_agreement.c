@@ -96,6 +96,7 @@ void clock_agree(const struct clock_interval *sources, size_t count, size_t need
     }
     CHECK(agreeing > 0); /* whoever holds the point does */
     agreed->count = agreeing;
+    /* The median keeps one clock at the edge of the tolerance from pulling the others. */
     agreed->value = median(middles, agreeing);
     if (agreed->value < agreed->interval.low) {
         agreed->value = agreed->interval.low;

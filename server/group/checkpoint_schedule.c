@@ -1,6 +1,6 @@
 /* See checkpoint_schedule.h. The leader takes checkpoints too, because it must trim its log. The
- * writer has normal priority: a lower one gave no gain, and could starve a thread that holds a
- * lock. */
+ * writer lowers its priority only slightly (WRITER_NICE), because SCHED_IDLE could starve a thread
+ * that holds a lock. */
 #include "server/group/checkpoint_schedule.h"
 
 /* Of a limit, so much is this node's: all of it for the first, down to just above a half. */

@@ -10,7 +10,10 @@
  *
  * PostgreSQL is not asked, because a node may have none. Nodes of releases without this rule
  * begin immediately with --new-cluster, and refuse a directory in `state waiting` or `state
- * told`, which is empty and can be removed. */
+ * told`, which is empty and can be removed.
+ *
+ * If one node founded the cluster and added the others, every cluster would begin with a single
+ * copy of its data. */
 #include "server/start/founding_rule.h"
 
 #include <stdio.h>

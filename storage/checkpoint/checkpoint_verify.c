@@ -18,6 +18,9 @@
  * whoever reads it), a page of an older state that is whole in itself (the digest of the whole
  * state tells), and bytes that nobody reads.
  *
+ * LMDB's pages have no room for a checksum. Opening the file in a child process, to see whether
+ * that crashes, would find only bad page numbers.
+ *
  * Layout: LMDB 0.9 data version 1 on a little-endian machine with 8-byte pointers, as in its
  * mdb.c.
  *

@@ -5,7 +5,9 @@
  *             SLICE_COMMIT ends it
  *
  * The first error spoils the transaction: what follows is thrown away until SLICE_COMMIT reports
- * it. */
+ * it.
+ *
+ * The loop computes the digest, because this thread lacks the blocks' old hashes. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
