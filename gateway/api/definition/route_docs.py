@@ -437,7 +437,7 @@ SALES = {
     "listSaleChanges": Doc(
         """
         Lists every change to a sale, newest first. Items from the same request have the same `version`. The history is stored
-        permanently in PostgreSQL.
+        in PostgreSQL, until `holdfastctl sale prune` deletes it.
         """,
         problems=HISTORY_PROBLEMS),
     "listenToSale": Doc(
