@@ -58,6 +58,11 @@ function columnReader(heading: string[], column: Column): (row: string[]) => str
     }
 }
 
+/** A stray quotation mark extends its cell to the next one, so that the row would end with another order's tracking number. */
+function containsOtherRows(cell: string): boolean {
+    return /[\r\n]/.test(cell) && /\b00\w{11}"?[,;\t|]|[,;\t|] ?"?00\w{11}\b/.test(cell)
+}
+
 function markSharedNumbers(entries: Entry[]): void {
     const owners = new Map<string, Entry>()
     for (const entry of entries) {
@@ -75,6 +80,8 @@ function markSharedNumbers(entries: Entry[]): void {
 export async function readTrackingList(file: Buffer): Promise<TrackingList> {
     const table = await readTable(file, isHeading)
     if (!table) throw new Refusal("The file needs a row with the headings order_id and tracking. The column carrier is optional.")
+    const unclosed = table.findIndex(cells => cells.some(containsOtherRows))
+    if (unclosed >= 0) throw new Refusal(`Row ${unclosed + 1} has a quotation mark that is not closed.`)
     const start = table.findIndex(isHeading)
     const heading = table[start]!
     const orderOf = columnReader(heading, "order")
