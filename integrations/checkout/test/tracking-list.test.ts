@@ -30,6 +30,7 @@ test("all usual forms of a list give the same parcels", async () => {
         "protected numbers": PLAIN.replace(/0034\d+/, "=\"$&\"").replace(B, "'$&"),
         "IDs without their zeros": PLAIN.replace(A, "g0008041").replace(B, "10008042"),
         "two files in one": PLAIN.replace(B, "order_id,carrier,tracking\n$&"),
+        "two files with different columns": PLAIN.replace(`${B},,`, `order_id,tracking,weight\n${B},`).replace(/\n$/, ",1500"),
         "a workbook": workbook([["Order", "Tracking #", "Carrier"], [A, "00340434161094042557", "Österreich"],
             [10008042, 771234567891]]),
     })) {

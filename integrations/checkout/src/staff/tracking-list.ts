@@ -48,11 +48,12 @@ function isHeading(row: string[]): boolean {
     return positionsOf(row, "order").length > 0 && positionsOf(row, "tracking").length > 0
 }
 
-/** Returns the function that reads the column from a row. */
-function columnReader(heading: string[], column: Column): (row: string[]) => string {
-    const positions = positionsOf(heading, column)
-    return row => {
-        const [text = "", other] = new Set(positions.map(position => cellText(row[position])).filter(cell => cell))
+/** Returns the function that reads a column from a row below these headings. */
+function columnReader(heading: string[]): (row: string[], column: Column) => string {
+    const positions: Partial<Record<Column, number[]>> = {}
+    return (row, column) => {
+        positions[column] ??= positionsOf(heading, column)
+        const [text = "", other] = new Set(positions[column].map(position => cellText(row[position])).filter(cell => cell))
         if (other) throw new Refusal(`Two ${column} columns have different values. Remove one of the columns.`)
         return text
     }
@@ -83,10 +84,8 @@ export async function readTrackingList(file: Buffer): Promise<TrackingList> {
     const unclosed = table.findIndex(cells => cells.some(containsOtherRows))
     if (unclosed >= 0) throw new Refusal(`Row ${unclosed + 1} has a quotation mark that is not closed.`)
     const start = table.findIndex(isHeading)
-    const heading = table[start]!
-    const orderOf = columnReader(heading, "order")
-    const trackingOf = columnReader(heading, "tracking")
-    const carrierOf = columnReader(heading, "carrier")
+    let heading = table[start]!
+    let readColumn = columnReader(heading)
     const orders = new Map<string, Entry>()
     const problems: Problem[] = []
     for (const [index, cells] of table.entries()) {
@@ -94,10 +93,16 @@ export async function readTrackingList(file: Buffer): Promise<TrackingList> {
         const row = index + 1
         let order: string | undefined
         try {
-            const id = orderOf(cells)
+            const id = readColumn(cells, "order")
             order = parseOrderId(id)
-            const tracking = trackingOf(cells)
-            if (!order && (!id && !tracking || isHeading(cells))) continue
+            // A list that was appended to the first can have its columns in another sequence.
+            if (!/\d/.test(id) && isHeading(cells)) {
+                heading = cells
+                readColumn = columnReader(heading)
+                continue
+            }
+            const tracking = readColumn(cells, "tracking")
+            if (!id && !tracking) continue
             if (!order) throw new Refusal(id ? `"${id.slice(0, 70)}" is not an order ID.` : "The order ID is missing.")
             if (cells.slice(heading.length).some(cell => cellText(cell))) {
                 throw new Refusal("The row has more cells than there are headings.")
@@ -106,7 +111,7 @@ export async function readTrackingList(file: Buffer): Promise<TrackingList> {
                 throw new Refusal(`${tracking} looks rounded by a spreadsheet. If it is right, enter it on the order's page.`)
             }
             const entry = orders.get(order) ?? { row, order, parcels: [] }
-            if (tracking) entry.parcels.push(...parseParcels(tracking, carrierOf(cells)))
+            if (tracking) entry.parcels.push(...parseParcels(tracking, readColumn(cells, "carrier")))
             orders.set(order, entry)
         } catch (error) {
             if (!(error instanceof Refusal)) throw error
