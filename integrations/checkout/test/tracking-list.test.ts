@@ -44,7 +44,8 @@ test("a bad row is named, and its order is left out", async () => {
     for (const [cell, message] of Object.entries({
         "3,40434E+17": /Format the column as text/, "7.71235E+11": /as text/, "771.234.567.891": /as text/, "77123.00": /as text/,
         "340434161094042000": /looks rounded/, "#N/A": /not a tracking number/, "pending": /not a tracking/,
-        "0": /not a tracking/, "AB02;AB03": /more cells/,
+        "0": /not a tracking/, "AB02;AB03": /more cells/, "ships on 3 Jan": /not a tracking/,
+        "2026-12-03": /not a tracking/, "03.12.2026": /not a tracking/, "12/3/26": /not a tracking/,
     })) {
         const [good, bad, ...rest] = await read(`order;tracking\n${A};AB01\n\n${A};${cell}\n${B};AB09`)
         assert.deepEqual([good, bad?.slice(0, 2), rest], [`${B}//AB09`, "4:", []], cell)

@@ -9,6 +9,8 @@ export interface Parcel {
 }
 
 const CARRIER_LENGTH_MAX = 60
+/** People write notes such as "ships on 3 Jan" in the place of a number that they do not have yet. */
+const DATE_OR_WORD = /^20\d\d-\d\d-\d\d$|^\d\d?[./]\d\d?[./](20)?\d\d$|(^| )[a-z]{4,}( |$)/
 
 export async function findParcel(db: Queryable, id: string): Promise<Parcel | undefined> {
     return (await db.query<Parcel>("SELECT tracking, carrier FROM checkout.parcels WHERE id = $1", [id])).rows[0]
@@ -29,7 +31,8 @@ export function parseParcels(numbers: string, carrier: string): Parcel[] {
     if (!numbers) return [{ tracking: "", carrier }]
     return numbers.replace(/[,;|]$/, "").split(numbers.includes("://") ? /[,;|] / : /[,;|]/).map(part => {
         const tracking = part.trim()
-        if (/^(?=.*[1-9])[A-Z\d][\w ./-]{3,63}$|^https?:\/\/[!-~]{4,300}$/i.test(tracking)) return { tracking, carrier }
+        const isNumber = /^(?=.*[1-9])[A-Z\d][\w ./-]{3,63}$/i.test(tracking) && !DATE_OR_WORD.test(tracking)
+        if (isNumber || /^https?:\/\/[!-~]{4,300}$/i.test(tracking)) return { tracking, carrier }
         throw new Refusal(`"${tracking.slice(0, 70)}" is not a tracking number.`)
     })
 }
