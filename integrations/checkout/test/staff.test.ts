@@ -203,7 +203,8 @@ describe("the staff page", { concurrency: true }, () => {
         const sale = await shop.createSale(EXCHANGES), purchase = await buy(sale), { order, email } = purchase
         const address = (await support.order(order)).form("address")
         const form = { ...(await warehouse.order(order)).form("ship"), tracking: "JD0001", carrier: "DHL" }
-        await Promise.all([1, 2, 3].map(() => warehouse.order(order, form)))
+        for (const page of await Promise.all([1, 2, 3].map(() => warehouse.order(order, form)))) assert.equal(page.status, 200)
+        assert.match((await warehouse.act(order, "ship", { tracking: "JD0001", carrier: "UPS" })).text, /No parcel was added/)
         await assert.rejects(exchange(purchase), { code: "EXCHANGE_NOT_ALLOWED" })
         assert.match((await support.order(order, { ...address, city: "Bonn" })).text, /already shipped/)
         await shop.mail.waitFor(email, "shipped")

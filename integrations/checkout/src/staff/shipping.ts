@@ -66,7 +66,7 @@ function newParcels(known: Parcel[], parcels: Parcel[]): Parcel[] {
     return [...unique.values()]
 }
 
-/** Returns false if the order has these parcels already. `seen` is the version that the staff member has acted on. */
+/** `seen` is the version that the staff member has acted on. Returns false if the order has got these parcels since then. */
 export async function ship(service: Service, staff: Staff, record: OrderRecord, parcels: Parcel[], seen: string): Promise<boolean> {
     assertShippable(service, record)
     const order = await closeExchanges(service, record.order)
@@ -75,7 +75,12 @@ export async function ship(service: Service, staff: Staff, record: OrderRecord, 
         const current = (await recordsOf(db, [order]))[0]!
         assertShippable(service, current)
         const added = newParcels(current.parcels, parcels)
-        if (added.length === 0) return false
+        // A form that is submitted twice has the version from before its own parcels.
+        if (added.length === 0 && shippingVersion(current) !== seen) return false
+        if (added.length === 0) {
+            throw new Refusal("No parcel was added, because the number is empty or the order already has it. To change a parcel, "
+                + `use "Correct a mistake".`, 409)
+        }
         assertUnchanged(current, seen)
         for (const { tracking, carrier } of added) {
             const { rows } = await db.query<{ id: string }>(`
