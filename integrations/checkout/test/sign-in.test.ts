@@ -48,6 +48,12 @@ describe("sign-in", { concurrency: 3 }, () => {
         assert.equal((await shop.fetch(`/link?token=${token}`)).status, 410)
     })
 
+    test("after a mistyped address, a link leads back to the form in the same language", async () => {
+        const sent = await (await shop.fetch("/sign-in", { sale, email: "typo@mail.exmaple", lang: "de" })).text()
+        const link = /<main>.*href="([^"]*)".*<\/main>/s.exec(sent)?.[1] ?? assert.fail(sent)
+        assert.match(await (await shop.fetch(link.replace("&#38;", "&"))).text(), /lang="de".*type="email"/s)
+    })
+
     test("a second press on the same page signs in too, and one on another page does not", async () => {
         const token = await linkFor("twice@mail.example")
         const [own, other] = await times(2, async () =>

@@ -70,10 +70,14 @@ interface Form {
     problem?: keyof typeof PROBLEM_STATUS
 }
 
+function formUrlOf({ config }: Service, sale: Sale | undefined): string {
+    return sale ? `${config.url}/sign-in?sale=${encodeURIComponent(sale.id)}` : `${config.url}/staff`
+}
+
 export async function sendForm(service: Service, request: Request, response: Response, { sale, language, problem }: Form):
     Promise<void> {
     const { url } = service.config
-    const formUrl = sale ? `${url}/sign-in?sale=${encodeURIComponent(sale.id)}` : `${url}/staff`
+    const formUrl = formUrlOf(service, sale)
     if (service.config.sign_in.captcha && isInSalePageOrigin(service, request)) return response.redirect(303, formUrl)
     const words = WORDS[language].page
     const buyer = sale && await signedIn(service, request)
@@ -122,7 +126,8 @@ async function mailLink(service: Service, forecast: MailForecast, request: Reque
         language, sale, heading: words.sentTitle,
         body: html`<p>${words.sent(email)}</p>
 ${waitSeconds >= NOTABLE_WAIT_S && html`<p class="strong">${words.sentWait(formatDuration(language, waitSeconds))}</p>`}
-${(!sale || service.members.required) && html`<p>${words.membersOnly}</p>`}`,
+${(!sale || service.members.required) && html`<p>${words.membersOnly}</p>`}
+<p><a href="${formUrlOf(service, sale)}${sale ? "&" : "?"}lang=${language}">${words.otherAddress}</a></p>`,
     })
 }
 
