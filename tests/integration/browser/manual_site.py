@@ -21,6 +21,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[3]
 # The page that must be among the first three results.
 QUESTIONS = {
     "How do I replace a failed node?": "operations/membership.html",
+    "One server died, how do I replace it?": "operations/membership.html",
+    "scalpers": "guides/token-claims.html",
     "the disk is full": "operations/disk-full.html",
     "renew the certificate": "operations/https.html",
     "verify a webhook's signature": "guides/events.html",
