@@ -61,7 +61,11 @@ test("a file that cannot be read is refused as a whole", async () => {
     await assert.rejects(read(`${A},AB01`), /needs a row with the headings/)
     await assert.rejects(read(`${PLAIN}${A},"DHL,AB01\n${B},,AB02`), /Row 4 has a quotation mark/)
     for (const file of [`order,carrier,tracking\n${A},"DHL,AB01\n${B},"DHL",AB02`, `order;name;tracking\n${A};";AB01\n${B};";AB02`,
-        `tracking,name,order\nAB01,"Ann,${A}\nAB02,"Bo",${B}`]) await assert.rejects(read(file), /Row 2 has a quotation mark/)
+        `tracking,name,order\nAB01,"Ann,${A}\nAB02,"Bo",${B}`]) {
+        await assert.rejects(read(file), /Row 2 has a quotation mark/)
+        const afterRestores = file.replaceAll(/\b00(?=\w{11}\b)/g, "01")
+        await assert.rejects(read(afterRestores), /Row 2 has a quotation mark/)
+    }
     await assert.rejects(read(PLAIN + `${A},,\n`.repeat(50_000)), /more than 50000 rows/)
     await assert.rejects(read(Buffer.from("d0cf11e0a1b11ae1", "hex")), /old .xls format/)
     await assert.rejects(read(workbook([["order"]]).subarray(0, 99)), /not an .xlsx workbook/)

@@ -36,6 +36,9 @@ const HEADINGS = {
         /^(trackingcompany|versanddienstleister|transporteur|transportista|快递公司)$/],
 }
 
+/** An order ID beside a separator. Its first digit is 0 unless the cluster has been restored more than 60 times. */
+const ORDER_CELL = /\b0\w{12}"?[,;\t|]|[,;\t|] ?"?0\w{12}\b/
+
 type Column = keyof typeof HEADINGS
 
 function positionsOf(row: string[], column: Column): number[] {
@@ -61,7 +64,7 @@ function columnReader(heading: string[]): (row: string[], column: Column) => str
 
 /** A stray quotation mark extends its cell to the next one, so that the row would end with another order's tracking number. */
 function containsOtherRows(cell: string): boolean {
-    return /[\r\n]/.test(cell) && /\b00\w{11}"?[,;\t|]|[,;\t|] ?"?00\w{11}\b/.test(cell)
+    return /[\r\n]/.test(cell) && ORDER_CELL.test(cell)
 }
 
 function markSharedNumbers(entries: Entry[]): void {
