@@ -621,13 +621,15 @@ describe("a won dispute about all of a payment that was partly refunded at Strip
     })
 })
 
-test("a refund that was cancelled before the upgrade does not take back the next one", async () => {
+test("after a refund that was cancelled before the upgrade, the service still leaves the payment to the staff", async () => {
     const paid = await buy()
     await refund(paid, 1500)
     paid.payment.cancelRefund(lastRefund(paid))
     await upgrade(paid)
-    await refund(paid, 1500)
-    await assertOutcome(shop, paid, { ...afterRefunds(1500), refunds: [1500, 1500], mails: mails(2), alerts: 1 })
+    // Release 0.3.0 told the staff to pay this refund by other means.
+    await refund(paid, 1000)
+    await assertOutcome(shop, paid, { ...afterRefunds(), refunded: 1000, refunds: [1500], mails: mails(1), alerts: 2 })
+    paidOtherwise += 1000
 })
 
 test("if both sides refund while the service is down, staff are asked whether the buyer is to get both", async () => {

@@ -98,8 +98,7 @@ export function planReports(money: Money, last: Report | null): Report[] {
     const present = presentReport(money)
     const { total, disputed } = present
     // holdfast takes a recorded refund back only if it has seen it executed. Otherwise the service would make it again.
-    const unseen = sum(own(inState(money, "cancelled"))
-        .filter(refund => !refund.beforeUpgrade && !last?.refundIds.includes(refund.id)))
+    const unseen = sum(own(inState(money, "cancelled")).filter(refund => !last?.refundIds.includes(refund.id)))
     // An unchanged total has an effect only if holdfast has lost it in a restore, and then the dispute is new to holdfast.
     const byDispute = disputed !== (last?.disputed ?? 0) || disputed > 0 && total === last?.total
     const report: Report = { ...present, reason: byDispute ? "chargeback" : "refund" }

@@ -66,12 +66,14 @@ export function sum(items: { amount: number }[]): number {
 export function parseRefund(refund: Stripe.Refund, unmarkedUntil: Date | null): Refund {
     const unfunded = refund.status === "pending" && refund.pending_reason === "insufficient_funds"
     const beforeUpgrade = refund.created * 1000 <= (unmarkedUntil?.getTime() ?? 0)
+    // Release 0.3.0 took a cancellation for a failure, so staff may have paid this refund and later ones by other means.
+    const status = beforeUpgrade && refund.status === "canceled" ? "failed" : refund.status
     return {
         id: refund.id,
         amount: fromStripe(refund.amount, refund.currency),
         own: Boolean(refund.metadata?.holdfast_refund) || beforeUpgrade,
         beforeUpgrade,
-        state: unfunded ? "unfunded" : REFUND_STATES[refund.status ?? ""] ?? "waiting",
+        state: unfunded ? "unfunded" : REFUND_STATES[status ?? ""] ?? "waiting",
     }
 }
 
