@@ -343,6 +343,18 @@ describe("money that goes back", { concurrency: true }, () => {
             paidOtherwise += 5000
         })
 
+        test("is part of the total in later mails, even if it was made at Stripe", async () => {
+            const paid = await buy()
+            paid.payment.refund(3000)
+            await shop.idle()
+            paid.payment.failRefund(lastRefund(paid))
+            await shop.idle()
+            await refund(paid, 3000, "manual") // as the mail advises
+            await refund(paid, 2000)
+            assert.deepEqual(alertsOf(shop, paid).map(text => /Amount: (.*)/.exec(text)?.[1]), ["€30.00", "€50.00"])
+            paidOtherwise += 5000
+        })
+
         test("because Stripe refuses it is left to the staff", async () => {
             const paid = await buy()
             shop.stripe.once("before", "refunds.create", paid.email, () => 400)

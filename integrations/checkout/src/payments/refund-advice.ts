@@ -5,7 +5,8 @@ const IN_ALL = "The amount is the total for this payment. Subtract what you have
 export const ADVICE = {
     failed: `A refund has failed at Stripe, so the buyer does not have the money. ${NO_MORE} Pay the buyer by other means. `
         + "If holdfast does not show the refund, record it with the reason \"manual\", or with `holdfastctl payment returned` "
-        + `if the payment is on the list of payments to refund. ${IN_ALL}`,
+        + `if the payment is on the list of payments to refund. ${IN_ALL} If you have tried a refund again and it has failed `
+        + "again, subtract that attempt too.",
     refused: `Stripe has refused a refund. ${NO_MORE} Refund it in Stripe's dashboard, or pay the buyer by other means. `
         + IN_ALL,
     disputed: "A refund has not been made, because the payment is disputed. Do not pay the buyer by other means: the dispute "

@@ -72,7 +72,7 @@ export interface Checkpoint {
 }
 
 interface Debt {
-    /** Recorded refunds that are due, but that holdfast does not show beyond the total while a dispute has the money. */
+    /** What holdfast does not show beyond the total: recorded refunds while a dispute has the money, or failed refunds. */
     hidden: number
     /** What holdfast counts as owed, but the service cannot trace to a recorded refund. It must not be paid. */
     stale: number
@@ -131,8 +131,9 @@ export function checkDebt(money: Money, entries: { amount: number }[], recorded:
     const due = sum(money.disputes) > 0 ? Math.max(owed, carried) : owed
     // The total also falls if a restored database lacks a manual refund.
     const mayHaveFallen = cameBack > 0 || unsubtracted < last.unsubtracted
+    const failedAndSubtracted = failed - Math.max(unsubtracted, 0)
     return {
-        hidden: due - owed,
+        hidden: Math.max(due - owed, failedAndSubtracted),
         stale: unsubtracted === last.unsubtracted ? 0 : Math.max(owed - carried, 0),
         // After a failure, staff are told the whole debt anyway.
         dropped: mayHaveFallen && failed === 0 ? Math.max(Math.min(carried, restOf(money)) - due, 0) : 0,
