@@ -659,6 +659,13 @@ test("if both sides refund while the service is down, staff are asked whether th
     assert.match(alertsOf(shop, more).join(), /to get both.*Amount: €30\.00/s)
     await refund(less, 2000) // as the mail advises
     await assertOutcome(shop, less, { ...afterRefunds(2000, 1000, 2000), alerts: 1 })
+
+    await shop.service.kill()
+    await recordRefund(shop, less.order, { amount: 500 })
+    less.payment.refund(500)
+    await shop.service.start()
+    await assertOutcome(shop, less, { ...afterRefunds(2000, 1000, 2000, 500), alerts: 2 })
+    assert.match(alertsOf(shop, less)[1] ?? "", /Subtract what you have recorded after earlier mails.*Amount: €25\.00/s)
 })
 
 test("without the permission to refund, only the staff get a mail, and the refund follows once it is granted", async () => {

@@ -35,7 +35,8 @@ export const ADVICE = {
         + "until you release it on the staff page.",
     overlap: "Money went back at Stripe while a refund that is recorded in holdfast had not been made yet. The amount below "
         + "was counted towards that refund, so the buyer gets it only once. If the buyer is to get both, record another "
-        + "refund of this amount. Otherwise do nothing.",
+        + "refund of this amount. Subtract what you have recorded after earlier mails about this payment. If the buyer is to "
+        + "get it only once, do nothing.",
 }
 
 export type Problem = keyof typeof ADVICE
