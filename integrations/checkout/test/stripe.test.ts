@@ -277,6 +277,32 @@ describe("Stripe", { concurrency: true }, () => {
     })
 })
 
+test("a completed payment is read before the sessions that were due earlier", async () => {
+    const other = await shop.sibling(), own = await shop.createSale()
+    const buyers = await Promise.all(Array.from({ length: PLACES.payment + 3 }, () => other.signIn(own)))
+    await Promise.all(buyers.map(buyer => other.order(buyer)))
+    const [checkout] = await Promise.all(buyers.map(buyer => other.startPayment(buyer)))
+    assert.ok(checkout)
+    await other.idle()
+    const arrived = new Map<string | null, Signal>()
+    const resume = other.stripe.hook({
+        before: ({ email }) => {
+            if (!arrived.has(email)) arrived.set(email, new Signal())
+            return arrived.get(email)?.fired
+        },
+    })
+    await other.query("UPDATE checkout.jobs SET due_at = now() WHERE queue = 'payment' AND key <> $1", checkout.session.id)
+    await until("all places to be taken", () => arrived.size >= PLACES.payment)
+    checkout.pay()
+    await until("the payment's event", async () =>
+        (await other.query("SELECT FROM checkout.jobs WHERE key = $1 AND due_at <= now()", checkout.session.id))[0])
+    arrived.values().next().value?.fire()
+    assert.equal(await until("the next request", () => [...arrived.keys()][PLACES.payment]), buyers[0]?.email)
+    resume()
+    for (const signal of arrived.values()) signal.fire()
+    await other.idle()
+})
+
 test("after the credited waits", async t => {
     const other = await shop.sibling({ config: { stripe: { promotion_codes: true } } })
     other.stripe.webhooks.drop()
