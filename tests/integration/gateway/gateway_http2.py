@@ -308,8 +308,10 @@ def test_unread_responses_count_against_the_budget(stage):
 
 
 def test_a_stop_answers_the_streams_that_have_begun(stage):
+    stage.restart("--wait", "30s")
     with connect(stage) as client, connect(stage) as idle:
         client.start("GET", "/v1/sales/S/events", [("accept", "text/event-stream")])
+        wait("the event stream is open", lambda: metric(stage, "holdfast_sale_listeners") == 1)
         assert is_served(idle)
         with frozen(stage.node.pid):
             orders = [start_order(stage, client, f"last-{n}") for n in range(5)]
