@@ -818,7 +818,7 @@ export interface paths {
         /**
          * List the changes of a sale
          * @description Lists every change to a sale, newest first. Items from the same request have the same `version`. The history is stored
-         *     permanently in PostgreSQL.
+         *     in PostgreSQL, until `holdfastctl sale prune` deletes it.
          */
         get: operations["listSaleChanges"];
         put?: never;
