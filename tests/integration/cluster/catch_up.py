@@ -38,6 +38,13 @@ def has_said(node, pattern):
     return any(re.search(pattern, line) for line in list(node.process.lines))
 
 
+def has_caught_up(cluster, node):
+    """A node is also ready for a moment when it has found the leader, but not yet learned that it is behind."""
+    status = node.status()
+    _, leading = cluster.leader_status()
+    return bool(status and leading) and status["ready"] and status["applied_index"] + 1 >= leading["first_index"]
+
+
 def wait_said(cluster, node, patterns, what):
     """Until the node said one of them, or it has caught up without; the pattern."""
     begun = time.monotonic()
@@ -46,8 +53,7 @@ def wait_said(cluster, node, patterns, what):
         assert node.running(), f"{node.id} ended"
         found = next((p for p in patterns if has_said(node, p)), None)
         if not found and time.monotonic() > begun + 2 and BEGUN not in patterns and not has_said(node, BEGUN):
-            status = node.status()
-            found = "ready" if status and status["ready"] else None
+            found = "ready" if has_caught_up(cluster, node) else None
         return found
     return cluster.wait(f"{node.id}: {what}", said, PATIENCE_S)
 
