@@ -53,11 +53,16 @@ const NOT_YET_MAX_MS = 10_000
 const FAILING_AFTER = "5 minutes"
 
 const lockOf = (key: string) => `hashtextextended('checkout job ' || $1 || ' ' || ${key}, 0)`
+/**
+ * A job that has failed has already waited its turn, so its first retries go before the other jobs of its priority. Later
+ * retries do not, or jobs that always fail could starve the rest. An index has the same expression.
+ */
+const ORDER = "priority, failures NOT BETWEEN 1 AND 3, due_at"
 /** FOR UPDATE yields the newest version of a row, and skips one whose FINISH has freed the lock but not yet committed. */
 const CLAIM = `
     WITH due AS MATERIALIZED (
         SELECT key, data, requests, failures, failing_since FROM checkout.jobs
-        WHERE queue = $1 AND due_at <= now() AND key <> ALL($2) ORDER BY priority, due_at LIMIT $3 FOR UPDATE SKIP LOCKED)
+        WHERE queue = $1 AND due_at <= now() AND key <> ALL($2) ORDER BY ${ORDER} LIMIT $3 FOR UPDATE SKIP LOCKED)
     SELECT *, pg_try_advisory_lock(${lockOf("key")}) AS held FROM due`
 /** A request that came during the run may concern something that the handler had already read. */
 const FINISH = `

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict"
 import { after, describe, test } from "node:test"
 import { decodeJwt } from "jose"
+import { PLACES } from "../src/service.js"
 import { type Buyer, locationOf, MailServer, reservePort, Shop, Signal, tokenIn, until } from "./support/index.js"
 import { smtpReply } from "./support/mail.js"
 
@@ -204,6 +205,38 @@ describe("mails", { concurrency: 4 }, () => {
         open.fire()
         await other.idle()
         assert.equal(mail.inbox.length, asked)
+    })
+
+    test("a failed mail does not wait behind the whole queue again, unless it keeps failing", async () => {
+        const other = await shop.sibling(), { mail } = other, held: Signal[] = [], attempts: string[] = []
+        mail.onRecipient = address => {
+            attempts.push(address)
+            if (address === "unlucky@mail.example") throw smtpReply("451 4.7.1 Greylisted")
+            const signal = new Signal()
+            held.push(signal)
+            return signal.fired
+        }
+        const crowd = Array.from({ length: PLACES.mail + 10 }, (_, index) => `crowd${index}@mail.example`)
+        for (const email of crowd.slice(0, PLACES.mail)) await askForLink(other, email)
+        await until("all places to be taken", () => held.length === PLACES.mail)
+        for (const email of ["unlucky@mail.example", ...crowd.slice(PLACES.mail)]) await askForLink(other, email)
+
+        /** Frees one place, and returns the recipients that are tried until it is taken again. */
+        const freePlace = async () => {
+            const before = attempts.length
+            held.shift()?.fire()
+            await until("the place to be taken", () => held.length === PLACES.mail)
+            return attempts.slice(before)
+        }
+        assert.deepEqual(await freePlace(), ["unlucky@mail.example", crowd[PLACES.mail]])
+        for (let retry = 1; retry <= 4; retry++) {
+            await other.query("UPDATE checkout.jobs SET due_at = now() WHERE failures > 0")
+            assert.deepEqual(await freePlace(), [...retry <= 3 ? ["unlucky@mail.example"] : [], crowd[PLACES.mail + retry]])
+        }
+        mail.onRecipient = () => undefined
+        for (const signal of held) signal.fire()
+        await other.idle()
+        assert.equal(mail.inbox.length, crowd.length + 1)
     })
 
     test("pages and mails have the shop's logo, colour and links", async () => {

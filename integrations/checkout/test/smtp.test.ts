@@ -1,6 +1,7 @@
 // The source of a mail, the meaning of refusals, and the pace against a server that throttles.
 import assert from "node:assert/strict"
 import { describe, test } from "node:test"
+import { setTimeout } from "node:timers/promises"
 import { simpleParser } from "mailparser"
 import { createTransport } from "nodemailer"
 import { parseSender, sourceOf } from "../src/mail/mime.js"
@@ -78,4 +79,26 @@ describe("all mails pass a throttle, with fewer refused attempts than mails", { 
             assert.ok(server.throttled < 100, `${server.throttled} attempts were refused`)
         })
     }
+})
+
+test("a refused mail uses up its retries only while no other mail proves a limit", async () => {
+    const pace = new MailPace(), retries = 2, proofs = 5
+    const refuse = () => Promise.reject(new Error("Try again later"))
+    const proveLimit = () => {
+        let attempts = 0
+        return pace.send(() => attempts++ === 0 ? refuse() : Promise.resolve(), retries, () => true)
+    }
+    let attempts = 0
+    await assert.rejects(pace.send(async () => {
+        if (attempts++ < proofs) await proveLimit()
+        await refuse()
+    }, retries, () => true))
+    assert.equal(attempts, proofs + 1 + retries)
+})
+
+test("the time per mail follows a new limit after a few mails, however many were sent faster before", async () => {
+    const pace = new MailPace()
+    for (let sent = 0; sent < 5000; sent++) await pace.send(() => Promise.resolve(), 0, () => false)
+    for (let sent = 0; sent < 5; sent++) await pace.send(() => setTimeout(50), 0, () => false)
+    assert.ok(pace.secondsPerMail > 0.04, `${pace.secondsPerMail} s`)
 })

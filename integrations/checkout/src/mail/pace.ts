@@ -14,6 +14,8 @@ const PAUSE_FIRST_MS = 10
 const WAIT_MAX_MS = 1000
 /** The measured rate forgets the past with this time constant, which counts only the time spent sending. */
 const MEMORY_MS = 60_000
+/** The median time of this many mails shows a limit long before the measured rate does. */
+const RECENT_MAILS = 9
 
 export class MailPace {
     private gapMs = 0
@@ -21,26 +23,34 @@ export class MailPace {
     private lastTurn = Promise.resolve()
     private lastTurnAt = 0
     private underWay = 0
-    private readonly measured = { mails: 0, busyMs: 0, at: 0 }
+    private proofsOfLimit = 0
+    private readonly measured = { mails: 0, busyMs: 0, sinceMailMs: 0, at: 0 }
+    private readonly recentMs = Array<number>(RECENT_MAILS).fill(0)
 
     /** How much each queued mail adds to the wait of those behind it. */
     get secondsPerMail(): number {
         this.measure()
-        return Math.max(this.gapMs, this.measured.busyMs / Math.max(this.measured.mails, 1)) / 1000
+        const medianMs = this.recentMs.toSorted((a, b) => a - b)[Math.floor(RECENT_MAILS / 2)] ?? 0
+        return Math.max(medianMs, this.measured.busyMs / Math.max(this.measured.mails, 1)) / 1000
     }
 
-    /** Calls `attempt` in its turn, and up to `retries` more times while `isThrottled` holds for its error. */
+    /**
+     * Calls `attempt` in its turn, and up to `retries` more times while `isThrottled` holds for its error. If another mail has
+     * proved a limit meanwhile, the refusal says nothing about this mail, and uses up no retry.
+     */
     async send(attempt: () => Promise<unknown>, retries: number, isThrottled: (error: unknown) => boolean): Promise<void> {
         this.measure()
         this.underWay++
         try {
             for (let refusals = 0; ; refusals++) {
+                const proofsBefore = this.proofsOfLimit
                 await this.turn()
                 try {
                     await attempt()
                     return this.accepted(refusals)
                 } catch (error) {
-                    if (refusals === retries || !isThrottled(error)) throw error
+                    if (!isThrottled(error)) throw error
+                    if (this.proofsOfLimit === proofsBefore && retries-- === 0) throw error
                     this.pauseMs = Math.min(this.pauseMs * 1.5 + PAUSE_FIRST_MS, WAIT_MAX_MS)
                 }
             }
@@ -64,7 +74,12 @@ export class MailPace {
     private accepted(refusals: number): void {
         this.gapMs = refusals > 0 ? Math.min(this.gapMs * GAP_GROWTH + GAP_STEP_MS, WAIT_MAX_MS) : this.gapMs * GAP_DECAY
         this.pauseMs = 0
+        if (refusals > 0) this.proofsOfLimit++
+        this.measure()
         this.measured.mails++
+        this.recentMs.shift()
+        this.recentMs.push(this.measured.sinceMailMs)
+        this.measured.sinceMailMs = 0
     }
 
     private measure(): void {
@@ -74,6 +89,7 @@ export class MailPace {
         const weight = Math.exp(-busyMs / MEMORY_MS)
         measured.mails *= weight
         measured.busyMs = measured.busyMs * weight + busyMs
+        measured.sinceMailMs += busyMs
         measured.at = now
     }
 }

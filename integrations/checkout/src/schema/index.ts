@@ -5,5 +5,6 @@ import payments from "./3-payments.js"
 import holds from "./4-holds.js"
 import staff from "./5-staff.js"
 import erasures from "./6-erasures.js"
+import retries from "./7-retries.js"
 
-export const MIGRATIONS = [first, signIn, payments, holds, staff, erasures]
+export const MIGRATIONS = [first, signIn, payments, holds, staff, erasures, retries]
