@@ -2,7 +2,7 @@
  * The work that must survive a crash: one row in checkout.jobs for each job, such as a payment or a mail.
  *
  * A job can run any number of times, so its handler must look at the present state instead of at what caused the job.
- * While it runs, the instance holds an advisory lock for it. Jobs start by priority, and then oldest first.
+ * While it runs, the instance holds an advisory lock for it.
  */
 import type pg from "pg"
 import type { Logger } from "pino"
@@ -54,10 +54,10 @@ const FAILING_AFTER = "5 minutes"
 
 const lockOf = (key: string) => `hashtextextended('checkout job ' || $1 || ' ' || ${key}, 0)`
 /**
- * A job that has failed has already waited its turn, so its first retries go before the other jobs of its priority. Later
- * retries do not, or jobs that always fail could starve the rest. An index has the same expression.
+ * By priority, and then oldest first. A job that has failed once has already waited its turn, so it goes first in its priority.
+ * Later retries do not, or jobs that always fail would delay the rest. The index of schema/7-retries.ts must match.
  */
-const ORDER = "priority, failures NOT BETWEEN 1 AND 3, due_at"
+const ORDER = "priority, failures <> 1, due_at"
 /** FOR UPDATE yields the newest version of a row, and skips one whose FINISH has freed the lock but not yet committed. */
 const CLAIM = `
     WITH due AS MATERIALIZED (

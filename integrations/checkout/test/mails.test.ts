@@ -207,7 +207,7 @@ describe("mails", { concurrency: 4 }, () => {
         assert.equal(mail.inbox.length, asked)
     })
 
-    test("a failed mail does not wait behind the whole queue again, unless it keeps failing", async () => {
+    test("a mail that has failed once does not wait behind the whole queue again", async () => {
         const other = await shop.sibling(), { mail } = other, held: Signal[] = [], attempts: string[] = []
         mail.onRecipient = address => {
             attempts.push(address)
@@ -216,7 +216,15 @@ describe("mails", { concurrency: 4 }, () => {
             held.push(signal)
             return signal.fired
         }
-        const crowd = Array.from({ length: PLACES.mail + 10 }, (_, index) => `crowd${index}@mail.example`)
+        // The test decides when a retry is due.
+        await other.query(`
+            CREATE FUNCTION checkout.delay() RETURNS trigger LANGUAGE plpgsql AS $$
+                BEGIN NEW.due_at = now() + interval '1 hour'; RETURN NEW; END $$`)
+        await other.query(`
+            CREATE TRIGGER delay BEFORE UPDATE ON checkout.jobs FOR EACH ROW WHEN (NEW.failures > OLD.failures)
+            EXECUTE FUNCTION checkout.delay()`)
+        const endDelay = () => other.query("UPDATE checkout.jobs SET due_at = now() WHERE failures > 0")
+        const crowd = Array.from({ length: PLACES.mail + 4 }, (_, index) => `crowd${index}@mail.example`)
         for (const email of crowd.slice(0, PLACES.mail)) await askForLink(other, email)
         await until("all places to be taken", () => held.length === PLACES.mail)
         for (const email of ["unlucky@mail.example", ...crowd.slice(PLACES.mail)]) await askForLink(other, email)
@@ -229,10 +237,10 @@ describe("mails", { concurrency: 4 }, () => {
             return attempts.slice(before)
         }
         assert.deepEqual(await freePlace(), ["unlucky@mail.example", crowd[PLACES.mail]])
-        for (let retry = 1; retry <= 4; retry++) {
-            await other.query("UPDATE checkout.jobs SET due_at = now() WHERE failures > 0")
-            assert.deepEqual(await freePlace(), [...retry <= 3 ? ["unlucky@mail.example"] : [], crowd[PLACES.mail + retry]])
-        }
+        await endDelay()
+        assert.deepEqual(await freePlace(), ["unlucky@mail.example", crowd[PLACES.mail + 1]])
+        await endDelay()
+        assert.deepEqual(await freePlace(), [crowd[PLACES.mail + 2]])
         mail.onRecipient = () => undefined
         for (const signal of held) signal.fire()
         await other.idle()

@@ -81,19 +81,24 @@ describe("all mails pass a throttle, with fewer refused attempts than mails", { 
     }
 })
 
-test("a refused mail uses up its retries only while no other mail proves a limit", async () => {
-    const pace = new MailPace(), retries = 2, proofs = 5
-    const refuse = () => Promise.reject(new Error("Try again later"))
+/** The attempts of a mail that is always refused. During each of the first `proofs`, another mail proves a limit. */
+async function countAttempts(retries: number, proofs: number): Promise<number> {
+    const pace = new MailPace(), refuse = () => Promise.reject(new Error("Try again later"))
     const proveLimit = () => {
         let attempts = 0
-        return pace.send(() => attempts++ === 0 ? refuse() : Promise.resolve(), retries, () => true)
+        return pace.send(() => attempts++ === 0 ? refuse() : Promise.resolve(), 1, () => true)
     }
     let attempts = 0
     await assert.rejects(pace.send(async () => {
         if (attempts++ < proofs) await proveLimit()
         await refuse()
     }, retries, () => true))
-    assert.equal(attempts, proofs + 1 + retries)
+    return attempts
+}
+
+test("a refused mail uses up no retries while other mails prove a limit, up to a bound", async () => {
+    assert.equal(await countAttempts(2, 5), 5 + 1 + 2)
+    assert.equal(await countAttempts(2, 25), 20 + 1 + 2)
 })
 
 test("the time per mail follows a new limit after a few mails, however many were sent faster before", async () => {

@@ -12,9 +12,11 @@ const GAP_GROWTH = 1.1
 const GAP_DECAY = 0.99
 const PAUSE_FIRST_MS = 10
 const WAIT_MAX_MS = 1000
+/** Under a low limit, nearly every mail is a proof. A mail that is always refused must still give up its place. */
+const FREE_RETRIES_MAX = 20
 /** The measured rate forgets the past with this time constant, which counts only the time spent sending. */
 const MEMORY_MS = 60_000
-/** The median time of this many mails shows a limit long before the measured rate does. */
+/** The median time of this many mails shows a limit per second long before the measured rate does. */
 const RECENT_MAILS = 9
 
 export class MailPace {
@@ -50,7 +52,8 @@ export class MailPace {
                     return this.accepted(refusals)
                 } catch (error) {
                     if (!isThrottled(error)) throw error
-                    if (this.proofsOfLimit === proofsBefore && retries-- === 0) throw error
+                    const isFree = this.proofsOfLimit > proofsBefore && refusals < FREE_RETRIES_MAX
+                    if (!isFree && retries-- === 0) throw error
                     this.pauseMs = Math.min(this.pauseMs * 1.5 + PAUSE_FIRST_MS, WAIT_MAX_MS)
                 }
             }

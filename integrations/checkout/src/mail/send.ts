@@ -17,7 +17,7 @@ import { classifyRefusal } from "./refusals.js"
 
 const REFUSED_MAX_MS = 3 * 24 * 3600_000
 const TYPO_MAX_MS = 60_000
-/** A throttled mail keeps its place for these retries, which outlast a limit per minute. Then its job fails and is repeated. */
+/** A throttled mail gets at least these retries, which outlast a limit per minute. Then its job fails and is repeated. */
 const THROTTLED_RETRIES = 10
 
 function connect({ smtp_url, password_file }: Config["mail"]) {
