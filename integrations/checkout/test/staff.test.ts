@@ -102,11 +102,11 @@ describe("the staff page", { concurrency: true }, () => {
         checkout.pay({ name: "Jörg Müller-O'Weiß <b>Иванов</b> 李明" })
         await shop.mail.waitFor(buyer.email, "receipt")
         await shop.admin.call("patchOrder", { path: { order }, body: { reference: "R-4711" } })
-        await warehouse.act(order, "ship", { tracking: "1Z 999 AA1" })
+        await warehouse.act(order, "ship", { tracking: "1Z 999 AA1, 00340-434, 770123" })
         const [session] = await shop.query("SELECT payment_intent FROM checkout.sessions WHERE order_id = $1", order)
         for (const text of ["müller", "MUELLER, jorg", "o’weiss", "Jo\u0308rg", "иванов", "李", "J.Mo@Post.example",
             "j.mo+", "Jörg <j.mo+other@post.example>", ` ${order}\u200b`, order.toLowerCase().replace(/^0+/, "#"),
-            buyer.userId, "R-4711", "1z999aa1", String(session!.payment_intent)]) {
+            buyer.userId, "R-4711", "1z999aa1", "340434", "00770 123", String(session!.payment_intent)]) {
             assert.deepEqual(await support.search(text), [order], text)
         }
         for (const text of ["", "%", "_", "\\", "'", "\0", "..", "jörg schmidt", "x".repeat(200), "7ZZZZZZZZZZZZ"]) {

@@ -17,7 +17,7 @@ export async function findParcel(db: Queryable, id: string): Promise<Parcel | un
 }
 
 /** A number is still the same after a person or a spreadsheet has changed its case, its spaces or its leading zeros. */
-export function trackingKey({ tracking }: Parcel): string {
+export function trackingKey({ tracking }: Pick<Parcel, "tracking">): string {
     return tracking.toUpperCase().replace(/[ -]/g, "").replace(/^0+/, "")
 }
 

@@ -5,6 +5,7 @@ import type { Service } from "../service.js"
 import { addMissingKeys } from "./addresses.js"
 import { fold, parseOrderId } from "./input.js"
 import { recordsOf, type Order, type OrderRecord } from "./orders.js"
+import { trackingKey } from "./parcels.js"
 
 export interface Results {
     records: OrderRecord[]
@@ -64,12 +65,12 @@ export async function findByText(service: Service, text: string, page: number): 
             SELECT 1 AS rank, user_id, NULL AS order_id FROM checkout.buyers WHERE email = $2 OR mailbox = checkout.mailbox_of($2)
             UNION ALL SELECT 1, NULL, order_id FROM checkout.sessions WHERE payment_intent = $1
             UNION ALL SELECT 1, NULL, order_id FROM checkout.parcels
-                WHERE upper(replace(tracking, ' ', '')) = upper(replace($1, ' ', ''))
+                WHERE ltrim(upper(translate(tracking, ' -', '')), '0') = nullif($4, '')
             UNION ALL SELECT 2, user_id, NULL FROM checkout.addresses WHERE name_key LIKE ALL ($3)
             UNION ALL SELECT 3, user_id, NULL FROM checkout.buyers
                 WHERE strpos(email, lower($1)) > 0 AND user_id IN (SELECT user_id FROM checkout.sessions)) AS matches
         GROUP BY user_id, order_id ORDER BY min(rank), user_id, order_id`,
-    [text, email, words], exact.flat())
+    [text, email, words, trackingKey({ tracking: text })], exact.flat())
 }
 
 export function findHeld(service: Service, page: number): Promise<Results> {
