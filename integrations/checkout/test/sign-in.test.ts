@@ -78,7 +78,9 @@ describe("sign-in", { concurrency: 3 }, () => {
     test("a damaged link signs nobody in", async () => {
         const token = await linkFor("damaged@mail.example"), [id = ""] = token.split(".")
         for (const damaged of ["", id, token.slice(0, -1), `${id}.${"A".repeat(32)}`, `${token}\0`]) {
-            assert.equal((await shop.fetch("/link", { token: damaged })).status, 410)
+            const response = await shop.fetch("/link", { token: damaged })
+            assert.equal(response.status, 410)
+            assert.match(await response.text(), /Open the whole link/)
         }
         assert.equal((await shop.fetch("/link", { token })).status, 303)
     })

@@ -152,7 +152,8 @@ async function followLink(service: Service, request: Request, response: Response
     const link = id ? await findLink(service.db, id) : undefined
     if (!link) {
         const language = languageOf(request)
-        return sendPage(response, 410, { language, heading: WORDS[language].page.linkUsed })
+        const words = WORDS[language].page
+        return sendPage(response, 410, { language, heading: words.linkUsed, body: html`<p>${words.linkAdvice}</p>` })
     }
     const { language } = link
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)

@@ -16,6 +16,7 @@ export const de: Words = {
         badCaptcha: "Bitte schließen Sie die Prüfung ab und versuchen Sie es erneut.",
         tooMany: "Es wurden zu viele Links angefordert. Nutzen Sie den letzten oder versuchen Sie es später.",
         linkUsed: "Dieser Link ist abgelaufen oder wurde schon benutzt.",
+        linkAdvice: "Öffnen Sie den vollständigen Link aus der E-Mail oder fordern Sie auf der Anmeldeseite einen neuen an.",
         notFound: "Diese Seite gibt es nicht. Bitte prüfen Sie den Link.",
         payEnded: "Dieser Zahlungslink gilt nicht mehr. Bitte kehren Sie zum Verkauf zurück.",
         failed: "Etwas ist schiefgegangen. Bitte versuchen Sie es gleich noch einmal.",

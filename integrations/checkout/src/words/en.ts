@@ -15,6 +15,7 @@ export const en = {
         badCaptcha: "Please complete the check, and try again.",
         tooMany: "Too many links have been requested. Use the last one, or try again later.",
         linkUsed: "This link has expired or has already been used.",
+        linkAdvice: "Open the whole link from the email, or request a new one on the sign-in page.",
         notFound: "This page does not exist. Please check the link.",
         payEnded: "This payment link is no longer valid. Please return to the sale.",
         failed: "Something went wrong. Please try again in a moment.",

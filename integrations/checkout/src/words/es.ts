@@ -16,6 +16,7 @@ export const es: Words = {
         badCaptcha: "Complete la comprobación y vuelva a intentarlo.",
         tooMany: "Se han solicitado demasiados enlaces. Use el último o inténtelo más tarde.",
         linkUsed: "Este enlace ha caducado o ya se ha usado.",
+        linkAdvice: "Abra el enlace completo del correo o solicite uno nuevo en la página de inicio de sesión.",
         notFound: "Esta página no existe. Compruebe el enlace.",
         payEnded: "Este enlace de pago ya no es válido. Vuelva a la venta.",
         failed: "Algo ha fallado. Vuelva a intentarlo en un momento.",

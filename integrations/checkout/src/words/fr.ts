@@ -16,6 +16,7 @@ export const fr: Words = {
         badCaptcha: "Veuillez effectuer la vérification, puis réessayer.",
         tooMany: "Trop de liens ont été demandés. Utilisez le dernier ou réessayez plus tard.",
         linkUsed: "Ce lien a expiré ou a déjà été utilisé.",
+        linkAdvice: "Ouvrez le lien complet de l’e-mail, ou demandez-en un nouveau sur la page de connexion.",
         notFound: "Cette page n’existe pas. Veuillez vérifier le lien.",
         payEnded: "Ce lien de paiement n’est plus valable. Veuillez retourner à la vente.",
         failed: "Une erreur s’est produite. Veuillez réessayer dans un instant.",

@@ -16,6 +16,7 @@ export const zh: Words = {
         badCaptcha: "请完成验证后重试。",
         tooMany: "请求的链接过多。请使用最近一条链接，或稍后重试。",
         linkUsed: "此链接已过期或已被使用。",
+        linkAdvice: "请打开邮件中的完整链接，或在登录页面重新请求链接。",
         notFound: "页面不存在，请检查链接。",
         payEnded: "此付款链接已失效，请返回销售页面。",
         failed: "出现问题，请稍后重试。",
