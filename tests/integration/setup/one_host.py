@@ -2,7 +2,7 @@
 """One host with its own PostgreSQL, by the two commands of docs/operations/deploy.md: one_host.py BUILD|PACKAGE.deb
 
 The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then the host is destroyed, and the
-backup is restored as backup-and-restore.md says. At last the package is removed.
+backup is restored as backup-and-restore.md says. Then only its PostgreSQL is lost and restored. At last the package is removed.
 Exit status 77: this machine cannot run the test.
 """
 import sys
@@ -25,6 +25,7 @@ def test(folder, package):
     upkeep.withstand(reader, shop)
     restored = disaster.lose_all_hosts(reader, shop, skipped=(
         disaster.HAS_ADDRESSES, disaster.HAS_GROWN, disaster.HAS_DATABASE_HOST, disaster.HAS_SEVERAL_HOSTS))
+    disaster.lose_local_postgres(restored, shop)
     upkeep.check_secrets(restored)
     upkeep.check_repeated(restored)
     upkeep.reboot(restored, orderly=True)

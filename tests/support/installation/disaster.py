@@ -153,3 +153,22 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     new.wait_for("holdfastctl status")
     shop.check_orders(new)
     return new
+
+
+def lose_local_postgres(reader, shop):
+    """Follows "Restore only PostgreSQL" after the loss of the server that setup had installed."""
+    before = read_state(reader)
+    reader.output(r"""
+        version=$(pg_lsclusters --no-header | cut -d ' ' -f 1)
+        pg_dropcluster --stop $version main
+        systemctl stop holdfast-backup
+        systemctl stop holdfast-relay holdfastd
+        pg_createcluster --start $version main
+        password=$(sed 's/.*://' /etc/holdfast/pgpass)
+        runuser -u postgres -- psql -X -v ON_ERROR_STOP=1 -c "CREATE ROLE holdfast LOGIN PASSWORD '$password'" \
+            -c "CREATE DATABASE holdfast OWNER holdfast ENCODING 'UTF8' TEMPLATE template0" """)
+    reader.output(re.search(r"`(holdfastctl backup restore \S+ unused.snapshot)`", PAGE.read_text(encoding="utf-8"))[1])
+    reader.output("rm unused.snapshot; systemctl start holdfastd holdfast-relay holdfast-backup")
+    shop.wait_until_ready(reader.nodes)
+    after = read_state(reader)
+    expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
