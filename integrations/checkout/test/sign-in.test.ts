@@ -80,7 +80,7 @@ describe("sign-in", { concurrency: 3 }, () => {
         for (const damaged of ["", id, token.slice(0, -1), `${id}.${"A".repeat(32)}`, `${token}\0`]) {
             const response = await shop.fetch("/link", { token: damaged })
             assert.equal(response.status, 410)
-            assert.match(await response.text(), /Open the whole link/)
+            assert.match(await response.text(), /Open the full link/)
         }
         assert.equal((await shop.fetch("/link", { token })).status, 303)
     })

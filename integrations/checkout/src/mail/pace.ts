@@ -12,8 +12,8 @@ const GAP_GROWTH = 1.1
 const GAP_DECAY = 0.99
 const PAUSE_FIRST_MS = 10
 const WAIT_MAX_MS = 1000
-/** Under a low limit, nearly every mail is a proof. A mail that is always refused must still give up its place. */
-const FREE_RETRIES_MAX = 20
+/** Under a low limit, other mails prove it all the time. A mail that is always refused must still give up its place. */
+const FREE_REFUSALS_MAX = 20
 /** The measured rate forgets the past with this time constant, which counts only the time spent sending. */
 const MEMORY_MS = 60_000
 /** The median time of this many mails shows a limit per second long before the measured rate does. */
@@ -38,7 +38,7 @@ export class MailPace {
 
     /**
      * Calls `attempt` in its turn, and up to `retries` more times while `isThrottled` holds for its error. If another mail has
-     * proved a limit meanwhile, the refusal says nothing about this mail, and uses up no retry.
+     * proved a limit meanwhile, a refusal says nothing about this mail, and is free: it uses up no retry.
      */
     async send(attempt: () => Promise<unknown>, retries: number, isThrottled: (error: unknown) => boolean): Promise<void> {
         this.measure()
@@ -52,7 +52,7 @@ export class MailPace {
                     return this.accepted(refusals)
                 } catch (error) {
                     if (!isThrottled(error)) throw error
-                    const isFree = this.proofsOfLimit > proofsBefore && refusals < FREE_RETRIES_MAX
+                    const isFree = this.proofsOfLimit > proofsBefore && refusals < FREE_REFUSALS_MAX
                     if (!isFree && retries-- === 0) throw error
                     this.pauseMs = Math.min(this.pauseMs * 1.5 + PAUSE_FIRST_MS, WAIT_MAX_MS)
                 }

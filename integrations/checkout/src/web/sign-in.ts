@@ -153,7 +153,7 @@ async function followLink(service: Service, request: Request, response: Response
     if (!link) {
         const language = languageOf(request)
         const words = WORDS[language].page
-        return sendPage(response, 410, { language, heading: words.linkUsed, body: html`<p>${words.linkAdvice}</p>` })
+        return sendPage(response, 410, { language, heading: words.linkUnknown, body: html`<p>${words.linkAdvice}</p>` })
     }
     const { language } = link
     const sale = link.sale_id === null ? undefined : await service.sales.get(link.sale_id)
