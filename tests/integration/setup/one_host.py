@@ -2,7 +2,8 @@
 """One host with its own PostgreSQL, by the two commands of docs/operations/deploy.md: one_host.py BUILD|PACKAGE.deb
 
 The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then the host is destroyed, and the
-backup is restored as backup-and-restore.md says. Then only its PostgreSQL is lost and restored. At last the package is removed.
+backup is restored as backup-and-restore.md says. Afterwards, only PostgreSQL is lost and restored. Finally, the package is
+removed.
 Exit status 77: this machine cannot run the test.
 """
 import sys
