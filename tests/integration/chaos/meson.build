@@ -24,7 +24,7 @@ foreach part : ['ByHand', 'Runs', 'Many', 'SideBySide', 'Shrinking']
 endforeach
 
 # A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.
-test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', timeout: 900,
+test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', priority: 1, timeout: 900,
   args: [files('chaos_sample.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
 

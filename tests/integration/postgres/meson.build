@@ -16,7 +16,7 @@ foreach name : ['faults', 'leaders', 'archive']
   persister_tests += {name: executable('persister_' + name, 'persister_' + name + '.c', link_with: persister_node,
     c_args: ['-DMIGRATIONS="' + meson.project_source_root() / 'tests/golden/migrations"'],
     dependencies: [storage_dep, event_source, pg_fixture, libjansson, cmocka, threads])}
-  test('persister-' + name, persister_tests[name], suite: 'faults', timeout: 300)
+  test('persister-' + name, persister_tests[name], suite: 'faults', priority: 1, timeout: 300)
 endforeach
 
 # Who did what, on its way into PostgreSQL and read from both places.
