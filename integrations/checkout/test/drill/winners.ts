@@ -97,7 +97,7 @@ export class Winners {
         const ample = fate === "unreadable" ? NEAR_MS : HOUR_MS
         const held = await this.extend(winner, EXPIRING.includes(fate) ? this.timeoutMs * (2 ** misses - 1) : ample)
         const checkout = held ? await winner.visitor.reachCheckout() : undefined
-        if (checkout?.session.status === "open") return checkout
+        if (checkout?.session.status === "open" && (fate !== "unreadable" || await this.renew(winner))) return checkout
         winner.fate = "missed"
         this.lingering.delete(winner.visitor.email)
         this.deck.unshift({ fate, misses: misses + 1 })
@@ -137,7 +137,7 @@ export class Winners {
         }
         if (hidden) {
             const { status } = await this.orderThat(winner, order => order.pay_by !== hidden.pay_by || order.status === "expired")
-            assert.equal(status, "pending_payment", "a buyer who paid in time has lost the unit")
+            assert.equal(status, "pending_payment", `a buyer who paid in time has lost the unit: ${JSON.stringify(hidden)}`)
             this.unreadable.delete(winner.visitor.email)
         }
         await this.reaches(winner, "paid")
@@ -194,6 +194,12 @@ export class Winners {
             if (error instanceof HoldfastError && error.status === 409) return false
             throw error
         }
+    }
+
+    /** Kills can use up an order's time on the way to the checkout. Gives it NEAR_MS again, unless it has expired. */
+    private async renew(winner: Winner): Promise<boolean> {
+        const { status, pay_by = "" } = await this.orderThat(winner, () => true)
+        return status === "pending_payment" && this.extend(winner, NEAR_MS - (Date.parse(pay_by) - Date.now()))
     }
 
     private reaches(winner: Winner, status: Schemas["OrderStatus"]): Promise<Schemas["Order"]> {
