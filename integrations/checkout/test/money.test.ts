@@ -91,10 +91,10 @@ describe("payments", { concurrency: true }, () => {
             assert.ok(first && others.every(other => other === first))
             const release = webhooks.hold(({ email }) => email === buyer.email)
             first.pay()
-            assert.ok((await locationOf(await shop.fetch(link))).startsWith(salePage))
+            assert.ok((await locationOf(await shop.afterWaiting(link))).startsWith(salePage))
             release()
             await assertOutcome(shop, { order, email: buyer.email }, PAID)
-            assert.equal(await locationOf(await shop.fetch(link)), salePage)
+            assert.equal(await locationOf(await shop.afterWaiting(link)), salePage)
             assert.deepEqual(shop.stripe.sessions.ofBuyer(buyer.email), [first])
         })
 

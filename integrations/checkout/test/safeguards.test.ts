@@ -6,7 +6,7 @@ import { seal } from "../src/buyers.js"
 import { readConfig } from "../src/config.js"
 import { PLACES } from "../src/service.js"
 import { locationOf, type Purchase, Shop, STAFF, until } from "./support/index.js"
-import { afterWaiting, alertsOf, assertOutcome, cancel, holdOf, recordRefund } from "./support/purchases.js"
+import { alertsOf, assertOutcome, cancel, holdOf, recordRefund } from "./support/purchases.js"
 
 const WORKER = "warehouse@shop.example"
 const HOUR_MS = 3600_000
@@ -73,7 +73,7 @@ describe("safeguards", () => {
     test("a payment that holdfast has lost in a restore is reported again, and cannot be made twice", async () => {
         const purchase = await paidUnnoticed(), link = await shop.payLink(purchase.buyer)
         await shop.query("UPDATE checkout.sessions SET state = 'paid' WHERE id = $1", purchase.checkout.id)
-        assert.match(await locationOf(await shop.fetch(link)), /\?paying=/)
+        assert.match(await locationOf(await shop.afterWaiting(link)), /\?paying=/)
         await assertOutcome(shop, purchase, { status: "paid", kept: 12_000, mails: ["receipt"] })
     })
 
@@ -123,7 +123,7 @@ describe("safeguards", () => {
     test("the staff hear of a sale in which nobody can pay", async () => {
         const cheap = await shop.createSale({ prices: { 42: 1 } }), buyer = await shop.signIn(cheap)
         await shop.order(buyer)
-        assert.equal((await afterWaiting(shop, await shop.payLink(buyer))).status, 503)
+        assert.equal((await shop.afterWaiting(await shop.payLink(buyer))).status, 503)
         await until("the mail", () => shop.mail.to(STAFF).some(mail => mail.text.includes(`not pay in the sale ${cheap}`)))
     })
 

@@ -9,7 +9,7 @@ import { Admission } from "../src/web/admission.js"
 import { formatTime } from "../src/words/index.js"
 import { rush } from "./drill/rush.js"
 import { type Buyer, locationOf, type Operation, type Purchase, Shop, Signal, STAFF, until } from "./support/index.js"
-import { afterWaiting, assertOutcome, cancel, recordRefund } from "./support/purchases.js"
+import { assertOutcome, cancel, recordRefund } from "./support/purchases.js"
 import { thinBody } from "./support/stripe/webhooks.js"
 
 const PAID = { status: "paid" as const, kept: 12_000, mails: ["receipt"] }
@@ -127,9 +127,10 @@ describe("Stripe", { concurrency: true }, () => {
     test("the waiting page continues by itself, the wait is added to the deadline, and Stripe's page names it", async () => {
         const buyer = await shop.signIn(sale), order = await shop.order(buyer), link = await shop.payLink(buyer)
         const first = await deadlineOf(order), resume = limit("sessions.create", buyer), pressed = Date.now()
-        const page = await shop.fetch(link)
+        const page = await shop.fetch(link), shown = Date.now()
         assert.deepEqual([page.status, Number(page.headers.get("refresh")) > 0], [202, true])
         assert.match(await page.text(), /Halden Runner[^]*stays reserved/)
+        await until("a wait of three seconds", () => Date.now() >= shown + 3000)
         resume()
         const checkout = await shop.startPayment(buyer), credit = await deadlineOf(order) - first - GRACE_MS
         assert.ok(credit >= 3000 && credit <= Date.now() - pressed, `${credit} ms`)
@@ -147,7 +148,7 @@ describe("Stripe", { concurrency: true }, () => {
             await until("the deadline", () => !payBy || Date.now() > payBy)
             const { status } = await shop.fetch(link)
             resume()
-            const target = (await afterWaiting(shop, link)).headers.get("location")
+            const target = (await shop.afterWaiting(link)).headers.get("location")
             if (status === 202 && target?.startsWith(shop.stripe.url)) return
             assert.ok(payment_timeout_ms < 60_000, `${status}, and then ${target}`)
         }
@@ -160,7 +161,7 @@ describe("Stripe", { concurrency: true }, () => {
         const reachesStripe = async (secret: string) => {
             const token = await new SignJWT({ ...claims, exp: 1 }).setProtectedHeader({ alg: "HS256", typ: "order+jwt" })
                 .sign(Buffer.from(secret))
-            return (await locationOf(await shop.fetch(`/pay?order=${token}`))).startsWith(shop.stripe.url)
+            return (await locationOf(await shop.afterWaiting(`/pay?order=${token}`))).startsWith(shop.stripe.url)
         }
         assert.equal(await reachesStripe(shop.cluster.secret("checkout")), false)
         await shop.startPayment(buyer)
@@ -207,7 +208,7 @@ describe("Stripe", { concurrency: true }, () => {
         const start = performance.now(), { buyer, email, checkout } = await shop.reachCheckout(sale)
         const link = await shop.payLink(buyer)
         for (let round = 0; round < 20; round++) {
-            assert.equal(await locationOf(await afterWaiting(shop, link)), checkout.session.url)
+            assert.equal(await locationOf(await shop.afterWaiting(link)), checkout.session.url)
             await locationOf(await shop.fetch(checkout.successUrl))
         }
         const reads = shop.stripe.requests.filter(request => request.email === email && request.operation === "sessions.retrieve")

@@ -96,15 +96,6 @@ export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepar
     }
 }
 
-/** Follows a link to /pay, and reloads the waiting page until another response comes. */
-export function afterWaiting(shop: Shop, link: string): Promise<Response> {
-    return until("the end of the waiting page", async () => {
-        const response = await shop.fetch(link)
-        if (response.status !== 202) return response
-        await response.text()
-    })
-}
-
 /** The buyer follows Stripe's redirect after paying. Returns where the service sends them. */
 export async function comeBack(shop: Shop, { checkout }: Purchase): Promise<string> {
     return locationOf(await shop.fetch(checkout.successUrl))

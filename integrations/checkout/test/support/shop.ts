@@ -238,14 +238,18 @@ export class Shop {
         return `/pay${search}`
     }
 
-    /** Clicks "Pay", and returns the session at which the buyer arrives. */
-    async startPayment(buyer: Buyer): Promise<Checkout> {
-        const link = await this.payLink(buyer)
-        const location = await until("the end of the waiting page", async () => {
+    /** Follows a link to /pay beyond the waiting page, which a busy service can send in response to any valid link. */
+    afterWaiting(link: string): Promise<Response> {
+        return until("the end of the waiting page", async () => {
             const response = await this.fetch(link)
-            if (response.status !== 202) return locationOf(response)
+            if (response.status !== 202) return response
             await response.text()
         })
+    }
+
+    /** Clicks "Pay", and returns the session at which the buyer arrives. */
+    async startPayment(buyer: Buyer): Promise<Checkout> {
+        const location = await locationOf(await this.afterWaiting(await this.payLink(buyer)))
         assert.ok(location.startsWith(this.stripe.url), `the buyer was sent to ${location}`)
         return this.stripe.sessions.get(path.basename(location))
     }
