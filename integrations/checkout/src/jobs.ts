@@ -37,6 +37,9 @@ export type Handler = (job: Job) => Promise<Date | undefined>
 /** Thrown by a handler that waits for something that normally happens soon. The job is retried without a warning. */
 export class NotYet extends Error {}
 
+/** Thrown by a handler that has failed while a buyer's time to pay is running. The retries stay frequent. */
+export class Urgent extends Error {}
+
 /** Thrown by a handler that was throttled. The job keeps its place, and its queue starts no job for `pauseMs`. */
 export class PutBack extends Error {
     constructor(readonly pauseMs: number) {
@@ -47,8 +50,8 @@ export class PutBack extends Error {
 const POLL_MS = 1000
 const RETRY_FIRST_MS = 500
 const RETRY_MAX_MS = 300_000
-/** Nothing wakes a job when its wait ends, so it must look again soon. */
-const NOT_YET_MAX_MS = 10_000
+/** For NotYet and Urgent. Nothing wakes a job when its wait or an outage ends, so it must look again soon. */
+const SOON_MAX_MS = 10_000
 /** A job that has failed for this long is reported by /health. */
 const FAILING_AFTER = "5 minutes"
 
@@ -149,7 +152,7 @@ class Worker {
             }
             // PostgreSQL rejects this character, and a failed FINISH would cost all jobs their locks.
             failure = messageOf(error).replaceAll("\0", "")
-            const longest = error instanceof NotYet ? NOT_YET_MAX_MS : RETRY_MAX_MS
+            const longest = error instanceof NotYet || error instanceof Urgent ? SOON_MAX_MS : RETRY_MAX_MS
             next = new Date(Date.now() + Math.min(RETRY_FIRST_MS * 2 ** row.failures, longest) * (1 - Math.random() / 4))
             this.log[error instanceof NotYet ? "debug" : "warn"]({ queue: this.queue, key, retry_at: next }, failure)
         }

@@ -207,4 +207,17 @@ test("while holdfast is away, Stripe's events are kept, also through a kill", as
     await assertOutcome(shop, disputed, { status: "refunded", refunded: 12_000, kept: 0, mails: ["receipt"] })
 })
 
+test("however long holdfast has been away, the extension of a paid order is tried again within ten seconds", async () => {
+    const purchase = await shop.reachCheckout(sale), job = "queue = 'deadline' AND key = $1"
+    await shop.query(`UPDATE checkout.jobs SET failures = 20 WHERE ${job}`, purchase.order)
+    await shop.cluster.kill("gateway")
+    pay(purchase)
+    const retry = await until("the deadline job to fail", async () => (await shop.query(`
+        SELECT due_at <= now() + interval '10 seconds' AS is_soon FROM checkout.jobs
+        WHERE ${job} AND failures > 20 AND due_at > now()`, purchase.order))[0])
+    await shop.cluster.revive()
+    assert.deepEqual(retry, { is_soon: true })
+    await assertOutcome(shop, purchase, PAID)
+})
+
 test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced())

@@ -291,3 +291,17 @@ describe("mails", { concurrency: 4 }, () => {
         assert.deepEqual(kindsTo(email), ["exchanged", "handed-over", "receipt"])
     })
 })
+
+test("however often \"your turn\" has failed, it is tried again within ten seconds", async () => {
+    const buyer = await shop.signIn(await shop.createSale({ allocation: "line", units: 0 }))
+    await enter(buyer)
+    await shop.query("ALTER TABLE checkout.jobs ALTER failures SET DEFAULT 20")
+    shop.mail.onRecipient = () => Promise.reject(smtpReply("451 4.7.1 Greylisted"))
+    await shop.admin.call("adjustStock", { path: { sku: `${buyer.sale}-42` }, body: { delta: 1 } })
+    const retry = await until("the mail to fail", async () => (await shop.query(`
+        SELECT due_at <= now() + interval '10 seconds' AS is_soon FROM checkout.jobs
+        WHERE key LIKE 'turn %' AND failures > 20`))[0])
+    assert.deepEqual(retry, { is_soon: true })
+    shop.mail.onRecipient = () => undefined
+    await shop.mail.waitFor(buyer.email, "turn")
+})

@@ -7,8 +7,8 @@
 import { createHash } from "node:crypto"
 import { createTransport } from "nodemailer"
 import { ConfigError, type Config } from "../config.js"
-import { withoutAddresses } from "../errors.js"
-import type { Job } from "../jobs.js"
+import { messageOf, withoutAddresses } from "../errors.js"
+import { Urgent, type Job } from "../jobs.js"
 import { PLACES, type Service } from "../service.js"
 import { compose } from "./compose.js"
 import { parseSender, sourceOf } from "./mime.js"
@@ -49,6 +49,11 @@ function isHopeless(mail: Mail, error: unknown, failingSince: Date | null): bool
     }
 }
 
+/** A winner has minutes to pay. Retries that come sooner do not help if the server objects to the mail or its recipient. */
+function isUrgent(mail: Mail, error: unknown): boolean {
+    return mail.kind === "turn" && ["temporary", "throttled"].includes(classifyRefusal(error))
+}
+
 export class Mailer {
     private readonly transport: ReturnType<typeof connect>
     private readonly sender: ReturnType<typeof parseSender>
@@ -72,7 +77,9 @@ export class Mailer {
     async send({ key, data, failingSince, db }: Job): Promise<undefined> {
         const { config, installation, log, mailPace } = this.service
         const mail = data as Mail
-        const message = await compose(this.service, db, mail)
+        const message = await compose(this.service, db, mail).catch((error: unknown) => {
+            throw mail.kind === "turn" ? new Urgent(messageOf(error)) : error
+        })
         if (!message) return
         const hash = createHash("sha256").update(`${installation} ${key}`).digest("hex").slice(0, 32)
         const messageId = `<${hash}@${new URL(config.url).hostname}>`
@@ -85,6 +92,7 @@ export class Mailer {
                 error => classifyRefusal(error) === "throttled")
         } catch (error) {
             const reason = `SMTP: ${withoutAddresses(error)}`
+            if (isUrgent(mail, error)) throw new Urgent(reason)
             if (!isHopeless(mail, error, failingSince)) throw new Error(reason)
             log.warn({ key }, `The mail is dropped. ${reason}`)
         }

@@ -6,7 +6,8 @@
  */
 import { HoldfastError, type Schemas } from "@holdfast/client"
 import type { Queryable } from "../database.js"
-import type { Job } from "../jobs.js"
+import { messageOf } from "../errors.js"
+import { Urgent, type Job } from "../jobs.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { findSessions, isLeftFromTestMode, isUnread, type SessionRow } from "./sessions.js"
@@ -78,8 +79,8 @@ async function isPresumedPaid(db: Queryable, unread: SessionRow[]): Promise<bool
     return unpaidDebits.length < UNPAID_DEBITS_MAX
 }
 
-/** The deadline job. Its key is the order's ID. */
-export async function guardDeadline(service: Service, { key, db }: Job): Promise<Date | undefined> {
+/** Returns when the deadline is near again, or nothing if the order needs no further protection. */
+async function keepReserve(service: Service, { key, db }: Job): Promise<Date | undefined> {
     const wait = await findWait(db, key)
     const isWaiting = wait?.state === "waiting" && wait.credited && Date.now() - wait.since.getTime() < WAIT_MAX_MS
     const unread = (await findSessions(db, "order_id", key)).filter(row => isUnread(row) && !isLeftFromTestMode(service, row.id))
@@ -96,4 +97,11 @@ export async function guardDeadline(service: Service, { key, db }: Job): Promise
         await extend(service, order, deadline)
     }
     return new Date(deadline - reserveMs)
+}
+
+/** The deadline job. Its key is the order's ID. */
+export function guardDeadline(service: Service, job: Job): Promise<Date | undefined> {
+    return keepReserve(service, job).catch((error: unknown) => {
+        throw new Urgent(messageOf(error))
+    })
 }
