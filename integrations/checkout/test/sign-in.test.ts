@@ -69,7 +69,7 @@ describe("sign-in", { concurrency: 3 }, () => {
         const token = await linkFor("late@mail.example")
         await age(55)
         assert.equal((await shop.fetch(`/link?token=${token}`)).status, 200)
-        await age(5)
+        await age(6) // The link also lasts for the expected wait for its mail.
         const response = await shop.fetch("/link", { token })
         assert.deepEqual([response.status, response.headers.getSetCookie()], [410, []])
         assert.match(await response.text(), /has expired[^]*name="email"/)

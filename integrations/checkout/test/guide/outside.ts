@@ -3,6 +3,7 @@
 // The arguments are the events to which the endpoints subscribe. It reads one command per line, and answers in one line.
 import assert from "node:assert/strict"
 import { createInterface } from "node:readline"
+import { setTimeout as sleep } from "node:timers/promises"
 import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import { MailServer } from "../support/mail.js"
@@ -28,6 +29,10 @@ async function request(url: string | URL, status: number, form?: Record<string, 
         redirect: "manual", headers: { cookie, "sec-fetch-dest": "document" },
         ...form && { method: "POST", body: new URLSearchParams(form) },
     })
+    if (response.status === 202) { // the waiting page, which reloads itself
+        await sleep(Number(response.headers.get("refresh")) * 1000)
+        return request(url, status, form, cookie)
+    }
     assert.equal(response.status, status, `${url.toString()}: ${await response.clone().text()}`)
     return response
 }

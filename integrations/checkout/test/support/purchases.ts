@@ -86,6 +86,8 @@ export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepar
         let payBy = Date.parse(created_at) + payment_timeout_ms
         try {
             const checkout = await shop.startPayment(buyer)
+            await until("the deadline job", async () => (await shop.query(
+                "SELECT FROM checkout.jobs WHERE queue = 'deadline' AND key = $1 AND due_at <= now()", order)).length === 0)
             payBy = Date.parse((await shop.getOrder(order)).pay_by ?? "") || payBy // the service has extended it
             const purchase = { buyer, email: buyer.email, order, checkout, payBy }
             await prepare?.(purchase)
