@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""Proves that `tools/lint --slice` checks new C files, headers and tests included, and leaves older ones alone."""
+"""Proves that `tools/lint --slice` checks new C files, headers and tests included, and leaves older ones alone.
+
+It also proves that what was clean in one checkout hides no fault in another.
+"""
+import os
 import pathlib
 import re
 import shutil
@@ -23,19 +27,29 @@ TREE = {
 }
 
 
-def main():
+def findings(tree, cache):
+    """Lints a new checkout with these files, and returns the names of those in which it found the fault."""
     with tempfile.TemporaryDirectory() as name:
         top = pathlib.Path(name)
         subprocess.run(["git", "init", "-q", name], check=True)
         shutil.copy(ROOT / ".clang-tidy", top)
-        for path, text in TREE.items():
+        for path, text in tree.items():
             (top / path).parent.mkdir(parents=True, exist_ok=True)
             (top / path).write_text(text)
-        done = subprocess.run([sys.executable, top / "tools/lint", "--slice"], capture_output=True, text=True, check=False)
+        done = subprocess.run([sys.executable, top / "tools/lint", "--slice"], capture_output=True, text=True, check=False,
+                              env={**os.environ, "XDG_CACHE_HOME": cache})
     found = set(re.findall(r"(\w+\.[ch]):\d+:\d+: error: .*cert-err34-c", done.stdout))
     print(done.stdout + done.stderr)
-    return 0 if done.returncode == 1 and found == {"new.c", "new.h"} and "findings in 2 " in done.stdout else 1
+    assert done.returncode == 1 and f"findings in {len(found)} " in done.stdout
+    return found
+
+
+def main():
+    with tempfile.TemporaryDirectory() as cache:
+        assert findings(TREE, cache) == {"new.c", "new.h"}
+        assert os.listdir(f"{cache}/holdfast/lint") == ["good.c"]
+        assert findings({**TREE, "good.c": FAULT}, cache) == {"good.c", "new.c", "new.h"}
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()
