@@ -26,7 +26,7 @@ class Build:
 class Run:
     """One call of `meson test`."""
     suites: tuple[str, ...] = ()
-    names: tuple[str, ...] = ()
+    names: tuple[str, ...] = ()  # They start in this order, so name the longest first.
     options: tuple[str, ...] = ()
     jobs: int = CORES
     # glibc fills allocated and freed memory with a pattern, which exposes reads of uninitialised memory. That would cost
@@ -82,8 +82,8 @@ STAGES = {
     "cluster": Stage(GCC, (clusters("cluster"),)),
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
-        Run(names=("gateway_http", "gateway_http-https-workers", "gateway_behaviour", "gateway_tls", "gateway_certificates",
-                   "gateway_http2", "cluster-smoke", "relay-refused", "relay-crashes", "relay-nats"),
+        Run(names=("relay-nats", "gateway_behaviour", "relay-refused", "relay-crashes", "gateway_http2", "gateway_tls",
+                   "cluster-smoke", "gateway_http-https-workers", "gateway_certificates", "gateway_http"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),
