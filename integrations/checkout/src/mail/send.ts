@@ -49,9 +49,13 @@ function isHopeless(mail: Mail, error: unknown, failingSince: Date | null): bool
     }
 }
 
-/** A winner has minutes to pay. Retries that come sooner do not help if the server objects to the mail or its recipient. */
+/**
+ * A winner has minutes to pay. Of the refusals that slow all mails, only 421 is certain to concern the whole server. Frequent
+ * retries after any other could keep the mails to other recipients waiting.
+ */
 function isUrgent(mail: Mail, error: unknown): boolean {
-    return mail.kind === "turn" && ["temporary", "throttled"].includes(classifyRefusal(error))
+    const { responseCode } = error as { responseCode?: number }
+    return mail.kind === "turn" && (classifyRefusal(error) === "temporary" || responseCode === 421)
 }
 
 export class Mailer {
