@@ -3,7 +3,6 @@
 // The arguments are the events to which the endpoints subscribe. It reads one command per line, and answers in one line.
 import assert from "node:assert/strict"
 import { createInterface } from "node:readline"
-import { setTimeout as sleep } from "node:timers/promises"
 import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import { MailServer } from "../support/mail.js"
@@ -29,10 +28,6 @@ async function request(url: string | URL, status: number, form?: Record<string, 
         redirect: "manual", headers: { cookie, "sec-fetch-dest": "document" },
         ...form && { method: "POST", body: new URLSearchParams(form) },
     })
-    if (response.status === 202) { // the waiting page, which reloads itself
-        await sleep(Number(response.headers.get("refresh")) * 1000)
-        return request(url, status, form, cookie)
-    }
     assert.equal(response.status, status, `${url.toString()}: ${await response.clone().text()}`)
     return response
 }
@@ -57,7 +52,13 @@ async function order(sale_id: string, email: string): Promise<string> {
     const holdfast = new Holdfast({ url: SHOP, token: find(/(?<=#token=).+/, signedIn.headers.get("location") ?? "") })
     const { order_id } = await holdfast.placeOrder({ sale_id, lines: [{ sku: "runner-M", quantity: 1 }] })
     const { checkout_url = "" } = await holdfast.call("getBuyer", { path: { sale: sale_id } })
-    paymentPages.set(email, (await request(checkout_url, 303)).headers.get("location") ?? "")
+    const response = await until("the end of the waiting page", async () => {
+        const response = await fetch(checkout_url, { redirect: "manual" })
+        await response.clone().text()
+        return response.status !== 202 && response
+    })
+    assert.equal(response.status, 303, await response.text())
+    paymentPages.set(email, response.headers.get("location") ?? "")
     return order_id
 }
 
