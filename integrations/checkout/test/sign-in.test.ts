@@ -64,13 +64,16 @@ describe("sign-in", { concurrency: 3 }, () => {
     })
 
     test("a link works for an hour", async () => {
-        const age = (minutes: number) => shop.query(
-            "UPDATE checkout.links SET expires_at = expires_at - $1 * interval '1 minute' WHERE email LIKE 'late@%'", minutes)
-        const token = await linkFor("late@mail.example")
+        // A link also lasts for the expected wait for its mail, which is 0 for a service's first mail.
+        const other = await shop.sibling(), email = "late@mail.example"
+        const age = (minutes: number) =>
+            other.query("UPDATE checkout.links SET expires_at = expires_at - $1 * interval '1 minute'", minutes)
+        await other.fetch("/sign-in", { sale, email })
+        const token = tokenIn(await other.mail.waitFor(email, "sign-in"))
         await age(55)
-        assert.equal((await shop.fetch(`/link?token=${token}`)).status, 200)
-        await age(6) // The link also lasts for the expected wait for its mail.
-        const response = await shop.fetch("/link", { token })
+        assert.equal((await other.fetch(`/link?token=${token}`)).status, 200)
+        await age(5)
+        const response = await other.fetch("/link", { token })
         assert.deepEqual([response.status, response.headers.getSetCookie()], [410, []])
         assert.match(await response.text(), /has expired[^]*name="email"/)
     })
