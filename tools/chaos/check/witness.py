@@ -20,12 +20,12 @@ import bisect
 import collections
 
 from check.effects import KEYLESS, Echo, first_attempts, order_position
-from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, utc_ms
+from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, extras_of, utc_ms
 from check.model_shop import Shop
 from check.totals import described
 
 STEPS_MAX = 20_000       # of the search within one batch
-BACK_STEPS_MAX = 60_000  # of all searches that were sent back
+BACK_STEPS_MAX = 60_000  # of the searches that one failed batch has sent back
 WINDOW = 2_000           # batches that may be looked at again
 ENDLESS = 1 << 62
 
@@ -147,7 +147,7 @@ class Batch:
         self.due = list(replay.due.get(index, ()))
         self.placed = collections.deque(sorted((i for i in items if getattr(i, "position", None)),
                                                key=lambda i: i.position))
-        self.others = [i for i in items if not getattr(i, "position", None)]
+        self.others = sorted((i for i in items if not getattr(i, "position", None)), key=replay.sets_final_extras)
         self.steps, self.yielded = 0, False
         self.explains = False  # keep the complaints of the attempt that came farthest
         self.least, self.complaints = None, []
@@ -155,7 +155,7 @@ class Batch:
 
     def is_new(self, model, keys, others, placed, due, trail):
         """False when the search was here before: the same things left, the same state. Commands that commute are
-        then tried in one order only."""
+        then tried in one order only, and the later batches are searched once for each state."""
         if not trail:
             return True
         now = frozenset((id(table), key, table.get(key)) for before in trail for table, key, _ in before
@@ -190,6 +190,13 @@ class Replay:
         self._expiries(effects, reads)
         self.maybe = sorted(self.maybe.items(), key=lambda m: m[1])
         self.steps_back, self.early = 0, {}
+
+    def sets_final_extras(self, item):
+        """Changes of one order's extras fit in any order, and no later answer may tell which. The one that stays goes last."""
+        if isinstance(item, Echo) or item.op != "extras":
+            return False
+        end = (self.final.get("orders") or {}).get(item.fields["order"])
+        return end is not None and described(end)["extras"] == extras_of(item.fields)
 
     def _expiries(self, effects, reads):
         placed = {e.said.get("order"): e for e in effects if e.op in ("place", "exchange") and e.ok}
@@ -238,8 +245,7 @@ class Replay:
         stack, at, deepest, failed = collections.deque(), 0, -1, None
         while at < len(indexes):
             stack.append(self._batch(Batch(indexes[at], self)))
-            if at <= deepest:
-                self.steps_back += 1
+            self.steps_back = self.steps_back + 1 if at <= deepest else 0
             while stack and not next(stack[-1], False):
                 stack.pop()
                 if at > deepest:
@@ -286,20 +292,22 @@ class Replay:
         mark, others = len(trail), list(others)
         due = [o for o in due if not self._has_failed_late(o, batch)]
         self._take_unchanging(batch, others, placed, trail)
+        if not batch.is_new(self.model, self.keys, others, placed, due, trail):
+            self._undo(trail, mark)
+            return
         left = len(others) + len(placed) + len(due)
         if not left and all(fits(self.model.read(c.fields), c.answer, False) for c in batch.reads):
             batch.yielded = True
             yield True
         elif batch.explains and (batch.least is None or left < batch.least):
             batch.least, batch.complaints = left, self._complaints(batch, others, placed, due)
-        if batch.is_new(self.model, self.keys, others, placed, due, trail):
-            for changes, rest in self._moves(batch, others, placed, due):
-                if batch.steps > STEPS_MAX or self.steps_back > BACK_STEPS_MAX:
-                    break
-                before = len(trail)
-                trail.append(self.model.apply(changes))
-                yield from self._search(batch, *rest, trail)
-                self._undo(trail, before)
+        for changes, rest in self._moves(batch, others, placed, due):
+            if batch.steps > STEPS_MAX or self.steps_back > BACK_STEPS_MAX:
+                break
+            before = len(trail)
+            trail.append(self.model.apply(changes))
+            yield from self._search(batch, *rest, trail)
+            self._undo(trail, before)
         self._undo(trail, mark)
 
     def _has_failed_late(self, order, batch):
@@ -411,6 +419,8 @@ class Replay:
         index = batch.index
         if batch.steps > STEPS_MAX:
             self.result.wrong(f"index {index}: undecided after {STEPS_MAX} steps")
+        if self.steps_back > BACK_STEPS_MAX:
+            self.result.wrong(f"index {index}: undecided after {BACK_STEPS_MAX} steps through the batches before it")
         for text in batch.complaints[:6]:
             self.result.wrong(f"index {index}: {text}")
         if not batch.complaints:
