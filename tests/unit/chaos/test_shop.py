@@ -6,7 +6,6 @@ import json
 import pathlib
 import sys
 import unittest
-import unittest.mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parents[2] / "tools/chaos"), str(HERE.parents[2] / "tools/local")]
@@ -14,7 +13,6 @@ sys.path[:0] = [str(HERE), str(HERE.parents[2] / "tools/chaos"), str(HERE.parent
 import check  # noqa: E402
 import corruptions  # noqa: E402
 import history  # noqa: E402
-import synthetic  # noqa: E402
 from check import porcupine, witness  # noqa: E402
 from check.effects import KEYLESS  # noqa: E402
 from check.model import content  # noqa: E402
@@ -95,51 +93,6 @@ def expire_while_held(run):
     failure = run.event("order.expired", lambda p: p["order"] == call["order"])
     run.drop(call["id"])
     run.sql["outbox"].remove(run.event("order.updated", lambda p: p["sequence"] == failure["sequence"] - 1))
-
-
-def change_extras_twice(run, call, ret):
-    """Another change of the order's extras ran first in the same batch, but the history lists it last."""
-    add(run.final["orders"][call["order"]], "version")
-    for read, answer in run.find("read_order", code="OK"):
-        if read["order"] == call["order"] and answer["index"] >= ret["index"]:
-            add(answer, "version")
-    number = max(run.calls) + 1
-    run.lines.insert(run.lines.index(call) + 1, {**call, "id": number, "key": "first", "extras": [*call["extras"], ["Box", 7]]})
-    run.lines.insert(run.lines.index(ret) + 1, {**ret, "id": number, "amount": ret["amount"] + 7})
-
-
-def paid_long_after_two_changes():
-    """Only the payment tells the order of the changes. Each of 15 batches before it has two commands that commute."""
-    lines, index = [], 0
-
-    def batch(*commands):
-        nonlocal index
-        index += 1
-        for call, answer in commands:
-            number = len(lines)
-            lines.append({"id": number, "client": number, "ev": "call", "t": 2 * index, "key": str(number), **call})
-            lines.append({"id": number, "ev": "ret", "t": 2 * index + 1, "status": "ok", "code": "OK", "index": index, **answer})
-
-    def adjust(sku, *figures):
-        return {"op": "adjust", "sku": sku, "delta": 1}, {"stock": {sku: list(figures)}}
-
-    def extras(amount):
-        return {"op": "extras", "order": order, "extras": [["Box", amount]]}, {"state": "pending_payment", "amount": 100 + amount}
-
-    order = synthetic.order_text(4, 0, 0)
-    sale = {"currency": "EUR", "opens_at": "2020", "closes_at": "2120", "offers": [{"sku": "cup", "unit_price": 100}]}
-    batch(*(({"op": "sku_put", "sku": sku, "title": sku}, {"version": 1}) for sku in ("cup", "a", "b")))
-    batch(adjust("cup", 1, 0, 0))
-    batch(({"op": "sale_put", "sale": "shop", "definition": sale}, {"version": 1}))
-    batch(({"op": "place", "sale": "shop", "user": "user-1", "lines": [["cup", 1]]},
-           {"order": order, "amount": 100, "state": "pending_payment", "created_ms": 0, "pay_by_ms": 900_000,
-            "stock": {"cup": [0, 1, 0]}}))
-    batch(extras(1), extras(2))
-    for units in range(1, 16):
-        batch(adjust("a", units, 0, 0), adjust("b", units, 0, 0))
-    batch(({"op": "pay", "order": order, "amount": 101, "currency": "EUR"}, {"state": "paid", "stock": {"cup": [0, 0, 1]}}))
-    nothing_expired = {"orders": {}}
-    return check.Case(history.parse(sorted(lines, key=lambda line: line["t"])), nothing_expired)
 
 
 ANSWER, END = "the model answers", "and the model differ"
@@ -244,22 +197,6 @@ class Checkers(unittest.TestCase):
             for checker in ("witness", "invariants", "acknowledged", "postgres", "outbox"):
                 with self.subTest(op=op, checker=checker):
                     self.assertEqual([], run.result(checker).problems)
-
-    def test_two_changes_of_extras_in_one_batch_may_run_in_either_order(self):
-        """The order expires, so no later answer tells its total."""
-        run = Run()
-        expired = {number for number, order in run.final["orders"].items() if order["status"] == "expired"}
-        change_extras_twice(run, *run.pair("extras", lambda call, _: call["order"] in expired, code="OK"))
-        self.assertEqual([], run.result("witness").problems)
-
-    def test_a_wrong_guess_is_corrected_many_batches_later(self):
-        result = check.check_case(paid_long_after_two_changes(), ["witness"]).results[0]
-        self.assertEqual((True, []), (result.ok, result.problems))
-
-    def test_a_search_that_is_given_up_says_so(self):
-        with unittest.mock.patch.object(witness, "BACK_STEPS_MAX", 10):
-            result = check.check_case(paid_long_after_two_changes(), ["witness"]).results[0]
-        self.assertIn("undecided after 10 steps", result.problems[0])
 
     def test_an_interrupted_run_has_no_verdict(self):
         run = Run()

@@ -20,7 +20,7 @@ import bisect
 import collections
 
 from check.effects import KEYLESS, Echo, first_attempts, order_position
-from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, extras_of, utc_ms
+from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, utc_ms
 from check.model_shop import Shop
 from check.totals import described
 
@@ -28,6 +28,7 @@ STEPS_MAX = 20_000       # of the search within one batch
 BACK_STEPS_MAX = 60_000  # of the searches that one failed batch has sent back
 WINDOW = 2_000           # batches that may be looked at again
 ENDLESS = 1 << 62
+IN_DOUBT = "in doubt"    # the content of a key whose call has no answer
 
 
 def check(case, result):
@@ -147,7 +148,7 @@ class Batch:
         self.due = list(replay.due.get(index, ()))
         self.placed = collections.deque(sorted((i for i in items if getattr(i, "position", None)),
                                                key=lambda i: i.position))
-        self.others = sorted((i for i in items if not getattr(i, "position", None)), key=replay.sets_final_extras)
+        self.others = [i for i in items if not getattr(i, "position", None)]
         self.steps, self.yielded = 0, False
         self.explains = False  # keep the complaints of the attempt that came farthest
         self.least, self.complaints = None, []
@@ -159,7 +160,7 @@ class Batch:
         if not trail:
             return True
         now = frozenset((id(table), key, table.get(key)) for before in trail for table, key, _ in before
-                        if table is not keys)
+                        if table is not keys or table[key] == IN_DOUBT)
         here = (frozenset(id(o) for o in others), len(placed), frozenset(due), now)
         if here in self.seen:
             return False
@@ -190,13 +191,11 @@ class Replay:
         self._expiries(effects, reads)
         self.maybe = sorted(self.maybe.items(), key=lambda m: m[1])
         self.steps_back, self.early = 0, {}
-
-    def sets_final_extras(self, item):
-        """Changes of one order's extras fit in any order, and no later answer may tell which. The one that stays goes last."""
-        if isinstance(item, Echo) or item.op != "extras":
-            return False
-        end = (self.final.get("orders") or {}).get(item.fields["order"])
-        return end is not None and described(end)["extras"] == extras_of(item.fields)
+        # An order is compared with its final state at its last change, where a wrong guess can still be corrected.
+        self.last_changed = collections.defaultdict(list)
+        if not self.doubtful:
+            for number, end in (final.get("orders") or {}).items():
+                self.last_changed[end["changed_index"]].append(number)
 
     def _expiries(self, effects, reads):
         placed = {e.said.get("order"): e for e in effects if e.op in ("place", "exchange") and e.ok}
@@ -241,7 +240,10 @@ class Replay:
         one batch); which it was shows later, so one that fails sends back to those before it, as far as WINDOW.
         unplaced: calls of which only the missing outbox could tell when they happened. The replay ends before them."""
         last = min(self._bounds_of(unplaced, self.effects).values(), default=ENDLESS)
-        indexes = sorted(i for i in {*self.groups, *self.reads, *self.due} if i <= last)
+        known = {*self.groups, *self.reads, *self.due}
+        if self.doubtful:  # Such a call may have been alone in its batch.
+            known.update(call.said("changed_index") or call.index for reads in self.reads.values() for call in reads)
+        indexes = sorted(i for i in known if i <= last)
         stack, at, deepest, failed = collections.deque(), 0, -1, None
         while at < len(indexes):
             stack.append(self._batch(Batch(indexes[at], self)))
@@ -296,7 +298,8 @@ class Replay:
             self._undo(trail, mark)
             return
         left = len(others) + len(placed) + len(due)
-        if not left and all(fits(self.model.read(c.fields), c.answer, False) for c in batch.reads):
+        if not left and all(fits(self.model.read(c.fields), c.answer, False) for c in batch.reads) and \
+                not self._final_differences(batch):
             batch.yielded = True
             yield True
         elif batch.explains and (batch.least is None or left < batch.least):
@@ -383,7 +386,7 @@ class Replay:
             if self.bound[number] < batch.index and call.key not in self.keys:
                 for _, changes in self.model.outcomes(call.fields, batch.index, batch.earliest, batch.latest, {}):
                     if changes:
-                        yield [*changes, (self.keys, call.key, "in doubt")], (others, placed, due)
+                        yield [*changes, (self.keys, call.key, IN_DOUBT)], (others, placed, due)
 
     @staticmethod
     def _is_held(order, batch):
@@ -413,7 +416,7 @@ class Replay:
             expected = self.model.read(call.fields)
             if not (others or placed or due) and not fits(expected, call.answer, False):
                 out.append(f"{call}; the model answers {expected}")
-        return out
+        return out or self._final_differences(batch)
 
     def _explain(self, batch, unseen):
         index = batch.index
@@ -453,26 +456,33 @@ class Replay:
                                   f"{end['received']}, the model {a}/{r}/{s} of {received}")
         for sku in skus.keys() - self.model.stock.keys() - self.model.parts.keys():
             self.result.wrong(f"{sku} exists at the end, but was never created")
-        for number, o in self.model.orders.items():
-            end = orders.get(number)
-            if end is None:
-                self.result.wrong(f"order {number} does not exist at the end; the model: {o.status}")
-            elif (end["status"], end["version"], end["changed_index"]) != (o.status, o.version, o.changed):
-                self.result.wrong(f"in the end order {number} is {end['status']}, version {end['version']} at index "
-                                  f"{end['changed_index']}, the model: {o.status}, {o.version}, {o.changed}")
-            elif "goods_amount" in end:  # an earlier release tells less
-                self._compare(number, o, end)
+        for number in self.model.orders:
+            if difference := self._difference(number):
+                self.result.wrong(difference)
         for number in orders.keys() - self.model.orders.keys():
             self.result.wrong(f"order {number} exists at the end, at index {order_position(number)[0]}, but was never "
                               "acknowledged")
 
-    def _compare(self, number, o, end):
+    def _final_differences(self, batch):
+        known = [number for number in self.last_changed.get(batch.index, ()) if number in self.model.orders]
+        return [difference for number in known if (difference := self._difference(number))]
+
+    def _difference(self, number):
+        """How the model's order differs from the final one, or None."""
+        o, end = self.model.orders[number], self.final["orders"].get(number)
+        if end is None:
+            return f"order {number} does not exist at the end; the model: {o.status}"
+        if (end["status"], end["version"], end["changed_index"]) != (o.status, o.version, o.changed):
+            return (f"in the end order {number} is {end['status']}, version {end['version']} at index "
+                    f"{end['changed_index']}, the model: {o.status}, {o.version}, {o.changed}")
+        if "goods_amount" not in end:  # an earlier release tells less
+            return None
         model = {"amount": o.amount, "refunded_amount": o.refunded, "extras": o.extras, "left": o.left, "replaces": o.replaces,
                  "replaced_by": o.replaced_by, "paid_with": o.paid_with, "user_id": o.user, "pay_by": o.pay_by,
                  "payment_pending": (o.status, o.progress) == (PENDING, "pending")}
         there = {**described(end), "user_id": end["user_id"], "pay_by": o.pay_by and utc_ms(end["pay_by"])}
-        if wrong := {name: (there[name], value) for name, value in model.items() if there[name] != value}:
-            self.result.wrong(f"in the end order {number} and the model differ: {wrong}")
+        wrong = {name: (there[name], value) for name, value in model.items() if there[name] != value}
+        return f"in the end order {number} and the model differ: {wrong}" if wrong else None
 
 
 __all__ = ["check"]
