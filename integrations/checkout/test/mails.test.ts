@@ -1,10 +1,12 @@
 // The mails to buyers: what they say, and that each arrives once, whatever events and the mail server do.
 import assert from "node:assert/strict"
+import { createServer } from "node:net"
 import { after, describe, test } from "node:test"
 import { decodeJwt } from "jose"
 import { PLACES } from "../src/service.js"
 import { type Buyer, locationOf, MailServer, reservePort, Shop, Signal, tokenIn, until } from "./support/index.js"
 import { smtpReply } from "./support/mail.js"
+import { listen } from "./support/ports.js"
 
 const shop = await Shop.start({
     config: { time_zone: "Asia/Tokyo", stripe: { countries: ["DE"], delivery: [{ label: "Standard", amounts: { EUR: 490 } }] } },
@@ -292,16 +294,45 @@ describe("mails", { concurrency: 4 }, () => {
     })
 })
 
-test("however often \"your turn\" has failed, it is tried again within ten seconds", async () => {
-    const buyer = await shop.signIn(await shop.createSale({ allocation: "line", units: 0 }))
-    await enter(buyer)
-    await shop.query("ALTER TABLE checkout.jobs ALTER failures SET DEFAULT 20")
-    shop.mail.onRecipient = () => Promise.reject(smtpReply("451 4.7.1 Greylisted"))
-    await shop.admin.call("adjustStock", { path: { sku: `${buyer.sale}-42` }, body: { delta: 1 } })
-    const retry = await until("the mail to fail", async () => (await shop.query(`
-        SELECT due_at <= now() + interval '10 seconds' AS is_soon FROM checkout.jobs
-        WHERE key LIKE 'turn %' AND failures > 20`))[0])
-    assert.deepEqual(retry, { is_soon: true })
-    shop.mail.onRecipient = () => undefined
-    await shop.mail.waitFor(buyer.email, "turn")
+describe("however often \"your turn\" has failed", () => {
+    /** Returns the buyer, and whether the next attempt is due within ten seconds. `breakMail` runs after the sign-in. */
+    async function failTurn(at: Shop, breakMail: () => unknown): Promise<{ buyer: Buyer, isSoon: unknown }> {
+        const buyer = await at.signIn(await at.createSale({ allocation: "line", units: 0 }))
+        await enter(buyer)
+        await at.query("ALTER TABLE checkout.jobs ALTER failures SET DEFAULT 20")
+        await breakMail()
+        await at.admin.call("adjustStock", { path: { sku: `${buyer.sale}-42` }, body: { delta: 1 } })
+        const retry = await until("the mail to fail", async () => (await at.query(`
+            SELECT due_at <= now() + interval '10 seconds' AS is_soon FROM checkout.jobs
+            WHERE key LIKE 'turn %' || $1 AND failures > 20`, buyer.userId))[0])
+        return { buyer, isSoon: retry.is_soon }
+    }
+
+    function refuseWith(at: Shop, reply: string): void {
+        at.mail.onRecipient = () => Promise.reject(smtpReply(reply))
+    }
+
+    for (const reply of ["451 4.7.1 Greylisted", "421 4.3.2 Shutting down"]) {
+        test(`it is tried again within ten seconds after "${reply}"`, async () => {
+            const { buyer, isSoon } = await failTurn(shop, () => refuseWith(shop, reply))
+            shop.mail.onRecipient = () => undefined
+            assert.equal(isSoon, true)
+            await shop.mail.waitFor(buyer.email, "turn")
+        })
+    }
+
+    test("it backs off after a refusal that may concern only its recipient", async () => {
+        assert.equal((await failTurn(shop, () => refuseWith(shop, "451 Try again later"))).isSoon, false)
+    })
+
+    test("it is tried again within ten seconds while a proxy closes every connection", async t => {
+        const other = await shop.sibling(), proxy = createServer(socket => socket.on("error", () => undefined).end())
+        t.after(() => void proxy.close())
+        const { isSoon } = await failTurn(other, async () => {
+            await other.service.stop()
+            other.configure({ mail: { smtp_url: `smtp://127.0.0.1:${await listen(proxy)}` } })
+            await other.service.start()
+        })
+        assert.equal(isSoon, true)
+    })
 })

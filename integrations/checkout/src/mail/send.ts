@@ -50,12 +50,12 @@ function isHopeless(mail: Mail, error: unknown, failingSince: Date | null): bool
 }
 
 /**
- * A winner has minutes to pay. Of the refusals that slow all mails, only 421 is certain to concern the whole server. Frequent
- * retries after any other could keep the mails to other recipients waiting.
+ * A winner has minutes to pay. Of the refusals that slow all mails, only 421 and a closed connection are certain to concern
+ * the whole server. Frequent retries after any other could keep the mails to other recipients waiting.
  */
 function isUrgent(mail: Mail, error: unknown): boolean {
     const { responseCode } = error as { responseCode?: number }
-    return mail.kind === "turn" && (classifyRefusal(error) === "temporary" || responseCode === 421)
+    return mail.kind === "turn" && (responseCode === undefined || responseCode === 421 || classifyRefusal(error) === "temporary")
 }
 
 export class Mailer {
