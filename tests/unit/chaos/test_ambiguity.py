@@ -152,6 +152,24 @@ class Ambiguity(unittest.TestCase):
         self.past.batch({**adjust("cup", 5), "key": "retried"})
         self.assertEqual([], self.past.problems())
 
+    def test_many_equal_calls_in_doubt_are_tried_once(self):
+        for number in range(10):
+            self.past.record({**adjust("cup", 5), "key": f"lost-{number}"}, None)
+        self.past.record({**adjust("ticket", 5), "key": "done"}, None)
+        self.past.run(adjust("ticket", 5), 0)
+        self.past.batch({"op": "sale_pause", "sale": "shop"})
+        for sku in PRICES:
+            self.past.read(op="read_sku", sku=sku)
+        with unittest.mock.patch.object(witness, "STEPS_MAX", 2000):
+            self.assertEqual([], self.past.problems())
+
+    def test_a_wrong_guess_is_not_reported_beside_a_real_difference(self):
+        changed, paid = self.past.place(), self.past.place()
+        self.past.batch(extras(changed, 1), extras(changed, 2), pay(paid))
+        self.past.model.orders[paid] = self.past.model.orders[paid]._replace(user="nobody")
+        (problem,) = self.past.problems()
+        self.assertIn(f"order {paid} and the model differ", problem)
+
     def test_a_call_in_doubt_may_have_been_alone_in_its_batch(self):
         order = self.past.place()
         self.past.batch(pay(order))

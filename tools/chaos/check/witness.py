@@ -28,7 +28,6 @@ STEPS_MAX = 20_000       # of the search within one batch
 BACK_STEPS_MAX = 60_000  # of the searches that one failed batch has sent back
 WINDOW = 2_000           # batches that may be looked at again
 ENDLESS = 1 << 62
-IN_DOUBT = "in doubt"    # the content of a key whose call has no answer
 
 
 def check(case, result):
@@ -152,7 +151,7 @@ class Batch:
         self.steps, self.yielded = 0, False
         self.explains = False  # keep the complaints of the attempt that came farthest
         self.least, self.complaints = None, []
-        self.seen = set()
+        self.seen, self.retried = set(), replay.retried
 
     def is_new(self, model, keys, others, placed, due, trail):
         """False when the search was here before: the same things left, the same state. Commands that commute are
@@ -160,7 +159,7 @@ class Batch:
         if not trail:
             return True
         now = frozenset((id(table), key, table.get(key)) for before in trail for table, key, _ in before
-                        if table is not keys or table[key] == IN_DOUBT)
+                        if table is not keys or key in self.retried)
         here = (frozenset(id(o) for o in others), len(placed), frozenset(due), now)
         if here in self.seen:
             return False
@@ -185,6 +184,8 @@ class Replay:
         for call in reads:
             self.reads[call.index].append(call)
         self.doubtful = {c.id: c for c in doubtful if not c.op.startswith("lease_")}
+        # Equal calls in doubt are interchangeable, unless a call with an answer has the key of one.
+        self.retried = {c.key for c in doubtful} & {item.key for item in [*effects, *echoes]}
         self.effects, self.bound = effects, self._bounds_of(doubtful, effects)
         self.due = collections.defaultdict(list)  # index -> orders that expire there
         self.maybe = {}                           # order -> pay_by: may expire when its time may have come
@@ -302,8 +303,10 @@ class Replay:
                 not self._final_differences(batch):
             batch.yielded = True
             yield True
-        elif batch.explains and (batch.least is None or left < batch.least):
-            batch.least, batch.complaints = left, self._complaints(batch, others, placed, due)
+        elif batch.explains and (batch.least is None or left <= batch.least):
+            complaints = self._complaints(batch, others, placed, due)
+            if left != batch.least or len(complaints) < len(batch.complaints):
+                batch.least, batch.complaints = left, complaints
         for changes, rest in self._moves(batch, others, placed, due):
             if batch.steps > STEPS_MAX or self.steps_back > BACK_STEPS_MAX:
                 break
@@ -386,7 +389,7 @@ class Replay:
             if self.bound[number] < batch.index and call.key not in self.keys:
                 for _, changes in self.model.outcomes(call.fields, batch.index, batch.earliest, batch.latest, {}):
                     if changes:
-                        yield [*changes, (self.keys, call.key, IN_DOUBT)], (others, placed, due)
+                        yield [*changes, (self.keys, call.key, "in doubt")], (others, placed, due)
 
     @staticmethod
     def _is_held(order, batch):
