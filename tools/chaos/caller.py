@@ -10,6 +10,7 @@ import json
 import re
 import typing
 
+from history import UNKNOWN_SKU
 from http2_connection import Http2Connection
 
 OK, REFUSED, NOTHING, DOUBT = "ok", "refused", "nothing", "doubt"
@@ -96,7 +97,9 @@ def witness_sku(call, order_skus, body):
         return call["sku"]
     if call["op"] == "exchange" and body.get("code") == "ORDER_NOT_EXCHANGEABLE":
         return None  # it depends on the reason
-    if call["op"] in ("place", "exchange") and "lines" in call and body.get("code") != "PAYMENT_PENDING":
+    if call["op"] in ("place", "exchange") and body.get("code") != "PAYMENT_PENDING":
+        if "lines" not in call:  # A hand-over omits refunded order lines, and its answer does not tell which remain.
+            return UNKNOWN_SKU
         line = body.get("line") if body.get("code") == "SOLD_OUT" else None
         return call["lines"][line - 1 if line else 0][0]
     return order_skus.get(call.get("order"))

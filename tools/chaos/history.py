@@ -40,6 +40,8 @@ import json
 import threading
 import time
 
+UNKNOWN_SKU = "?"  # names the stock in an answer that does not tell whose it is
+
 
 class Writer:
     """Thread-safe. Lines are flushed as they are written, so that a killed run leaves its history."""

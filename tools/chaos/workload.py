@@ -27,6 +27,7 @@ import time
 import collect
 import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
+from history import UNKNOWN_SKU
 from check.effects import KEYLESS
 
 RETRY_S = 0.03          # between attempts; drawn between this and twice it
@@ -224,7 +225,7 @@ class Client:
         index = max(a.fields.get("index", 0), a.fields.get("reply_index", 0))
         self.index = max(self.index, index)
         if call["op"] == "exchange" and a.kind == OK:
-            self.w.order_skus[a.fields["order"]] = call["lines"][0][0] if "lines" in call else self.w.order_skus[call["order"]]
+            self.w.order_skus[a.fields["order"]] = call["lines"][0][0] if "lines" in call else UNKNOWN_SKU
         if call["op"] == "place" and a.kind == OK:
             order = {"id": a.fields["order"], "sale": call["sale"], "amount": a.fields["amount"],
                      "user": call["user"]}

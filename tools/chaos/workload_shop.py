@@ -221,7 +221,7 @@ class Clerk:
         return chargeback
 
     def refund(self) -> Call | None:
-        """All, or a unit of the last order line. So a hand-over keeps the first line, whose stock its answer tells."""
+        """All, or a unit of the last order line."""
         order = self.recent(self.shop.paid)
         if order is None:
             return None

@@ -137,6 +137,16 @@ class Ambiguity(unittest.TestCase):
                             "payload": {"reason": "fraud", "status": "paid", "occurred_at": past.times[past.index]}})
         self.assertEqual([], past.problems())
 
+    def test_the_stock_of_a_hand_over_is_checked_without_its_name(self):
+        past, order = self.past, self.past.place()
+        past.batch(pay(order))
+        past.batch({"op": "refund", "order": order, "restock": True, "lines": [["ticket", 1]]})
+        past.batch({"op": "exchange", "order": order, "user": "friend", "waive": True, "restock": False, "format": 6})
+        past.lines[-1]["stock"] = {history.UNKNOWN_SKU: past.model.figures("cup")}
+        self.assertEqual([], past.problems())
+        past.lines[-1]["stock"] = {history.UNKNOWN_SKU: past.model.figures("ticket")}
+        self.assertIn("the model answers", past.problems()[0])
+
     def test_expiry_and_a_late_payment_without_an_outbox(self):
         order = self.past.place()
         self.past.batch(pay(order), expires=order)

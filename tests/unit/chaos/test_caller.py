@@ -45,5 +45,14 @@ class Payments(unittest.TestCase):
         self.assertEqual(self.judge(FIRST, outcome="ignored", reason="NO_PAYMENT").kind, caller.DOUBT)
 
 
+class HandOvers(unittest.TestCase):
+    def test_the_stock_may_be_that_of_any_order_line(self) -> None:
+        call = {"op": "exchange", "order": ORDER, "user": "friend", "key": "gift"}
+        body = {"order_id": "00000004R000E", "status": "paid", "amount": 0, "paid_with": ORDER, "refunded_now": 0}
+        headers = {**FIRST, "holdfast-stock": "5/2/13"}
+        a = caller.Caller(None, {ORDER: "ticket"}).judge(call, 201, headers, json.dumps(body).encode())
+        self.assertEqual((a.kind, a.fields["stock"]), (caller.OK, {caller.UNKNOWN_SKU: [5, 2, 13]}))
+
+
 if __name__ == "__main__":
     unittest.main()

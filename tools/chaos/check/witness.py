@@ -23,6 +23,7 @@ from check.effects import KEYLESS, Echo, first_attempts, order_position
 from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, utc_ms
 from check.model_shop import Shop
 from check.totals import described
+from history import UNKNOWN_SKU
 
 STEPS_MAX = 20_000       # of the search within one batch
 BACK_STEPS_MAX = 60_000  # of the searches that one failed batch has sent back
@@ -124,7 +125,7 @@ def fits(expected, said, unseen_stock):
             if got is None:
                 if not unseen_stock and expected["code"] == "OK":
                     return False
-            elif got != value:
+            elif got not in (value, {UNKNOWN_SKU: next(iter(value.values()))}):
                 return False
         elif name == "existed":
             if bool(said.get("existed")) != value:
@@ -346,6 +347,8 @@ class Replay:
             stock = item.call.said("stock") or {}
             if item.call.code == "SOLD_OUT":  # what was kept and what is now are mixed there
                 stock = {}
+            if UNKNOWN_SKU in stock:
+                return [] if stock[UNKNOWN_SKU] in map(self.model.figures, (*self.model.stock, *self.model.parts)) else None
             return [] if all(self.model.figures(sku) == v for sku, v in stock.items()) else None
         for expected, changes in self._outcomes(batch, item):
             if not changes and fits(expected, item.said, self._unseen(item)):
