@@ -99,7 +99,7 @@ def witness_sku(call, order_skus, body):
         return None  # it depends on the reason
     if call["op"] in ("place", "exchange") and body.get("code") != "PAYMENT_PENDING":
         if "lines" not in call:  # A hand-over omits refunded order lines, and its answer does not tell which remain.
-            return UNKNOWN_SKU
+            return None if "code" in body else UNKNOWN_SKU
         line = body.get("line") if body.get("code") == "SOLD_OUT" else None
         return call["lines"][line - 1 if line else 0][0]
     return order_skus.get(call.get("order"))

@@ -142,10 +142,17 @@ class Ambiguity(unittest.TestCase):
         past.batch(pay(order))
         past.batch({"op": "refund", "order": order, "restock": True, "lines": [["ticket", 1]]})
         past.batch({"op": "exchange", "order": order, "user": "friend", "waive": True, "restock": False, "format": 6})
-        past.lines[-1]["stock"] = {history.UNKNOWN_SKU: past.model.figures("cup")}
+        call, first = past.lines[-2:]
+        first["stock"] = {history.UNKNOWN_SKU: past.model.figures("cup")}
+        past.batch(adjust("ticket", 3))
+        past.record({name: value for name, value in call.items() if name not in ("id", "t")},
+                    {name: value for name, value in first.items() if name not in ("id", "t")})
+        repeated = past.lines[-1]
+        repeated.update(replayed=True, reply_index=past.index)
         self.assertEqual([], past.problems())
-        past.lines[-1]["stock"] = {history.UNKNOWN_SKU: past.model.figures("ticket")}
-        self.assertIn("the model answers", past.problems()[0])
+        for answer, message in ((repeated, "stock is {'cup'"), (first, "the model answers")):
+            answer["stock"] = {history.UNKNOWN_SKU: past.model.figures("ticket")}
+            self.assertIn(message, past.problems()[0])
 
     def test_expiry_and_a_late_payment_without_an_outbox(self):
         order = self.past.place()

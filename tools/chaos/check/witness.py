@@ -344,16 +344,20 @@ class Replay:
             there = self.keys.get(item.key)
             if there is None or (there == item.content) == item.reused:
                 return None
-            stock = item.call.said("stock") or {}
+            stock = self._stock_of(item.call)
             if item.call.code == "SOLD_OUT":  # what was kept and what is now are mixed there
                 stock = {}
-            if UNKNOWN_SKU in stock:
-                return [] if stock[UNKNOWN_SKU] in map(self.model.figures, (*self.model.stock, *self.model.parts)) else None
             return [] if all(self.model.figures(sku) == v for sku, v in stock.items()) else None
         for expected, changes in self._outcomes(batch, item):
             if not changes and fits(expected, item.said, self._unseen(item)):
                 return [(self.keys, item.key, item.content)]
         return None
+
+    def _stock_of(self, call):
+        """What a repeated answer says of the stock. Figures without a name are those of its order's first line."""
+        stock = call.said("stock") or {}
+        order = self.model.orders.get(call.said("order") or call.get("order"))
+        return {order.items[0][0]: stock[UNKNOWN_SKU]} if order and UNKNOWN_SKU in stock else stock
 
     @staticmethod
     def _unseen(effect):
@@ -412,7 +416,7 @@ class Replay:
         for item in [*others, *list(placed)[:1]]:
             if hasattr(item, "reused"):
                 there = self.keys.get(item.key)
-                now = {sku: self.model.figures(sku) for sku in item.call.said("stock") or {} if self.model.knows(sku)}
+                now = {sku: self.model.figures(sku) for sku in self._stock_of(item.call) if self.model.knows(sku)}
                 out.append(f"{item}; under this key there was {there or 'nothing'}; stock is {now}")
             else:
                 done = f"{item.key} was done before" if item.key in self.keys else \
