@@ -293,6 +293,10 @@ static void receive_result(struct driver *d, uint64_t from_id, struct raft_messa
 {
     struct raft_append_entries_result *result = &message->append_entries_result;
     uint64_t asked = install_tickets_core_index(&d->tickets, from_id);
+    struct driver_peer *peer = driver_peer(d, from_id);
+    if (peer != NULL && result->rejected > 0) {
+        peer->sent_index = 0; /* N15: it lacks something that was sent */
+    }
     if (d->leading && result->term == d->leading_term) {
         install_tickets_set_stored(&d->tickets, from_id,
                                    result->rejected == 0 ? result->last_log_index : 0);

@@ -247,6 +247,27 @@ static void skip_stored_entries(const struct driver *d, struct raft_message *mes
     }
 }
 
+/* N15: when a peer has not answered within one tick, the core sends it all unconfirmed entries again
+ * with every tick and every proposal. These copies delay its answers further, until they fill the
+ * link. So a message begins behind the entries that are under way. If one of those was lost, the peer
+ * rejects this message, and receive_result lets the next one through whole. */
+static void skip_sent_entries(const struct driver *d, struct driver_peer *peer,
+                              struct raft_append_entries *args)
+{
+    if (args->n_entries == 0 || !driver_guarded(d, DRIVER_GUARD_SEND_ONCE)) {
+        return;
+    }
+    uint64_t sent = peer->sent_term == args->term ? peer->sent_index : 0;
+    uint64_t last = args->prev_log_index + args->n_entries;
+    if (sent > args->prev_log_index) {
+        args->prev_log_index = sent < last ? sent : last;
+        args->prev_log_term = log_cache_term(&d->cache, args->prev_log_index);
+        args->n_entries = (unsigned)(last - args->prev_log_index);
+    }
+    peer->sent_index = sent > last ? sent : last;
+    peer->sent_term = args->term;
+}
+
 /* A run of entries of any size goes out in messages of bounded size, which the receiver takes for
  * several AppendEntries in order. */
 static void send_entries(struct driver *d, const struct raft_message *message)
@@ -317,6 +338,7 @@ static void send_append(struct driver *d, const struct raft_message *message)
         send_entries(d, &append);
         return;
     }
+    skip_sent_entries(d, peer, args);
     join_waiting_append(d, peer, args);
     uint64_t due_ms = append_due_ms(d, peer, args);
     if (due_ms > d->now_ms) {

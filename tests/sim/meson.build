@@ -29,7 +29,7 @@ test('sim campaign', sim, suite: 'sim', timeout: 300,
 # The simulator must find what a missing guard breaks, within so many seeds (2nd) from here on (3rd).
 foreach guard : [['n1', 60, 1], ['n2', 60, 1], ['n6', 900, 200], ['n10', 150, 100], ['n12', 40, 1], ['refill', 60, 1],
                  ['noop', 5, 1], ['hold', 5, 1], ['same-write', 5, 1], ['snapshot-stored', 200, 1], ['install-busy', 60, 1],
-                 ['n14', 120, 450]]
+                 ['n14', 120, 400]]
   test('sim finds ' + guard[0], sim, suite: guard[1] > 500 ? 'sim-long' : 'sim', timeout: 300,
     args: ['--disable-guard', guard[0], '--count', guard[1].to_string(), '--seed', guard[2].to_string(),
       '--expect-violation', '--quiet'])

@@ -43,6 +43,7 @@ static const struct {
     {"refill", DRIVER_GUARD_REFILL},
     {"n12", DRIVER_GUARD_INSTALL_RETRY},
     {"n14", DRIVER_GUARD_PRE_VOTE_TERM},
+    {"n15", DRIVER_GUARD_SEND_ONCE},
     {"install-busy", DRIVER_GUARD_INSTALL_BUSY},
     /* Each would do alone, here. */
     {"snapshot-stored", DRIVER_GUARD_SNAPSHOT_STORED | DRIVER_GUARD_CHECKPOINT_STORED},

@@ -156,8 +156,7 @@ def delay(stand, load):
 
 @of("network", "slow-link")
 def slow_link(stand, load):
-    # At half this rate, the nodes send more than the links carry, and the delay grows until no order gets through.
-    with faults.make(stand, "slow-link", rate=8000).on("network"):
+    with faults.make(stand, "slow-link", rate=4000).on("network"):
         load.wait_for(3)
         done = len(load.latencies_s)
         load.wait_for(10)

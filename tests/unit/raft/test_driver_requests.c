@@ -164,6 +164,84 @@ static void test_entries_gather_for_the_last(void **state)
     world_destroy(w);
 }
 
+static size_t count_entries(const struct world *w, uint64_t to)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < w->sent_count; i++) {
+        count += w->sent[i].to == to ? w->sent[i].records : 0;
+    }
+    return count;
+}
+
+/* Lets the next heartbeat leave, which only node 2 answers. */
+static void tick_without_3(struct world *w)
+{
+    w->now_ms += DRIVER_TICK_MS;
+    driver_tick(w->driver, w->now_ms);
+    w->now_ms += DRIVER_GATHER_MS;
+    driver_tick(w->driver, w->now_ms);
+    receive_result(w, 2, w->driver->term, 0, w->driver->cache.last);
+}
+
+#define UNCONFIRMED 20
+
+/* A leader that has committed entries 3 to 22, one for each tick, while node 3 was silent. */
+static struct world *leader_with_a_late_peer(unsigned guards_off)
+{
+    struct world *w = ready_leader(guards_off);
+    driver_peer_connected(w->driver, w->now_ms, 2);
+    driver_peer_connected(w->driver, w->now_ms, 3);
+    receive_result(w, 3, 2, 0, 2);
+    w->sent_count = 0;
+    for (size_t i = 0; i < UNCONFIRMED; i++) {
+        struct request r = {.status = 1};
+        assert_int_equal(driver_submit(w->driver, w->now_ms, &r.submit, "abc", 3, submit_cb), 0);
+        make_durable(w);
+        tick_without_3(w);
+        assert_int_equal(r.status, REPLICA_OK);
+    }
+    return w;
+}
+
+/* N15: neither its silence nor its late answers make the leader repeat entries. */
+static void test_late_peer_gets_each_entry_once(void **state)
+{
+    (void)state;
+    struct world *w = leader_with_a_late_peer(DRIVER_GUARD_SEND_ONCE);
+    assert_true(count_entries(w, 3) > 10 * UNCONFIRMED);
+    world_destroy(w);
+
+    w = leader_with_a_late_peer(0);
+    for (uint64_t index = 3; index < 3 + UNCONFIRMED; index++) {
+        receive_result(w, 3, 2, 0, index);
+        tick_without_3(w);
+        tick_without_3(w);
+    }
+    assert_int_equal(count_entries(w, 3), UNCONFIRMED);
+    world_destroy(w);
+}
+
+/* N15: a rejection or a new connection shows that entries may be lost. */
+static void test_lost_entries_are_sent_again(void **state)
+{
+    (void)state;
+    struct world *w = leader_with_a_late_peer(0);
+    const struct raft_append_entries *heartbeat = &last_core_to(w, 3)->raft.append_entries;
+    assert_int_equal(heartbeat->prev_log_index, 2 + UNCONFIRMED);
+    assert_int_equal(heartbeat->prev_log_term, 2);
+    receive_result(w, 3, 2, heartbeat->prev_log_index, 2);
+    tick_without_3(w);
+    tick_without_3(w);
+    assert_int_equal(count_entries(w, 3), 2 * UNCONFIRMED);
+
+    driver_peer_disconnected(w->driver, w->now_ms, 3);
+    driver_peer_connected(w->driver, w->now_ms, 3);
+    tick_without_3(w);
+    tick_without_3(w);
+    assert_int_equal(count_entries(w, 3), 3 * UNCONFIRMED);
+    world_destroy(w);
+}
+
 static void test_submit_is_bounded(void **state)
 {
     (void)state;
@@ -255,6 +333,8 @@ int main(void)
         cmocka_unit_test(test_submit_commits_or_is_unknown),
         cmocka_unit_test(test_commit_rides_on_entries),
         cmocka_unit_test(test_entries_gather_for_the_last),
+        cmocka_unit_test(test_late_peer_gets_each_entry_once),
+        cmocka_unit_test(test_lost_entries_are_sent_again),
         cmocka_unit_test(test_submit_is_bounded),
         cmocka_unit_test(test_large_appends_are_split),
         cmocka_unit_test(test_read_needs_a_majority_after_it_was_asked),
