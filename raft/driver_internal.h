@@ -36,7 +36,7 @@ enum driver_guard {
     DRIVER_GUARD_NONVOTER = 1u << 13,        /* N6: who does not know of its promotion votes, too */
     DRIVER_GUARD_CHECKPOINT_STORED = 1u << 15, /* no checkpoint ahead of the log */
     DRIVER_GUARD_PRE_VOTE_TERM = 1u << 14,     /* N14: who is refused a pre-vote learns the term */
-    DRIVER_GUARD_SEND_ONCE = 1u << 16,         /* N15: entries under way are not sent again */
+    DRIVER_GUARD_SEND_ONCE = 1u << 16,         /* N15: entries in flight are not resent */
     DRIVER_GUARD_SELF_ELECT = 1u << 10, /* N10: an only voter begins a new term at each start */
 };
 
@@ -82,8 +82,8 @@ struct driver_peer {
     uint64_t append_due_ms;
     struct raft_message append;
     uint64_t entries_ms; /* when entries were last sent to it */
-    /* N15: the last entry that the leader of sent_term has sent on this connection since the peer's
-     * last rejection; 0: none. */
+    /* N15: the last entry that the leader of sent_term has sent or queued on this connection since
+     * the peer's last rejection; 0: none. */
     uint64_t sent_index;
     uint64_t sent_term;
 };

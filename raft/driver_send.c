@@ -247,10 +247,11 @@ static void skip_stored_entries(const struct driver *d, struct raft_message *mes
     }
 }
 
-/* N15: when a peer has not answered within one tick, the core sends it all unconfirmed entries again
- * with every tick and every proposal. These copies delay its answers further, until they fill the
- * link. So a message begins behind the entries that are under way. If one of those was lost, the peer
- * rejects this message, and receive_result lets the next one through whole. */
+/* N15: if a peer does not answer within one tick, the core resends all unacknowledged entries with
+ * every tick and proposal. The duplicates delay the answers further and can saturate the link. So
+ * this removes the entries that are already in flight. If one was lost, the peer rejects the message,
+ * and receive_result resets sent_index. Each rejection does that, so after a loss there are
+ * duplicates for one round trip. */
 static void skip_sent_entries(const struct driver *d, struct driver_peer *peer,
                               struct raft_append_entries *args)
 {

@@ -45,8 +45,9 @@ test('sim finds clocks', sim, suite: 'sim', timeout: 300,
   args: ['--machine', 'engine', '--disable-guard', 'clocks', '--faults', 'clock-jump,transfer,isolate',
     '--duration', '30', '--seed', '400', '--count', '400', '--expect-violation', '--quiet'])
 # A new leader begins the time anew while the former one, which is cut off, still stamps the old time.
+# The seed has this course only with the messages of a leader that resends entries.
 test('sim two leaders with different times', sim, suite: 'sim', timeout: 300,
-  args: ['--machine', 'engine', '--seed', '2001592', '--quiet'])
+  args: ['--machine', 'engine', '--seed', '2001592', '--disable-guard', 'n15', '--quiet'])
 # And what a log does that cuts off what it should refuse, and a leader that stays on a stuck disk.
 test('sim finds recovery', sim, suite: 'sim', timeout: 300,
   args: ['--disable-guard', 'recovery', '--count', '60', '--expect-violation', '--quiet'])

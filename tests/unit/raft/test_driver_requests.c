@@ -242,6 +242,18 @@ static void test_lost_entries_are_sent_again(void **state)
     world_destroy(w);
 }
 
+/* N15: the core repeats fewer entries than were sent. */
+static void test_repeat_ends_before_the_last_sent_entry(void **state)
+{
+    (void)state;
+    struct world *w = leader_with_a_late_peer(0);
+    raft_set_max_inflight_entries(&w->driver->core, 1);
+    tick_without_3(w);
+    assert_int_equal(last_core_to(w, 3)->raft.append_entries.prev_log_index, 3);
+    assert_int_equal(count_entries(w, 3), UNCONFIRMED);
+    world_destroy(w);
+}
+
 static void test_submit_is_bounded(void **state)
 {
     (void)state;
@@ -335,6 +347,7 @@ int main(void)
         cmocka_unit_test(test_entries_gather_for_the_last),
         cmocka_unit_test(test_late_peer_gets_each_entry_once),
         cmocka_unit_test(test_lost_entries_are_sent_again),
+        cmocka_unit_test(test_repeat_ends_before_the_last_sent_entry),
         cmocka_unit_test(test_submit_is_bounded),
         cmocka_unit_test(test_large_appends_are_split),
         cmocka_unit_test(test_read_needs_a_majority_after_it_was_asked),
