@@ -196,7 +196,8 @@ void driver_checkpoint_begin(struct driver *d, struct replica_position *position
 /* Whether the checkpoint at this position may become durable: the log must be, up to there. What
  * others have stored is committed and applied here while our own disk is behind; a checkpoint ahead
  * of the log, of a term perhaps that the log does not know, would look like a lost log after a
- * crash. */
+ * crash. The current term must be durable too: after a crash, the node would otherwise listen to a
+ * deposed leader, whose log may contradict the checkpoint. */
 bool driver_checkpoint_may_end(const struct driver *d, const struct replica_position *position);
 void driver_checkpoint_published(struct driver *d, uint64_t now_ms,
                                  const struct replica_position *position);

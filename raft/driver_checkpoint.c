@@ -166,8 +166,8 @@ void driver_install_if_remembered(struct driver *d)
 
 bool driver_checkpoint_may_end(const struct driver *d, const struct replica_position *position)
 {
-    return d->core.last_stored >= position->index ||
-           !driver_guarded(d, DRIVER_GUARD_CHECKPOINT_STORED);
+    bool is_durable = d->core.last_stored >= position->index && d->durable_ticket >= d->hold_ticket;
+    return is_durable || !driver_guarded(d, DRIVER_GUARD_CHECKPOINT_STORED);
 }
 
 void driver_put_off_installs(struct driver *d, uint64_t now_ms, uint64_t for_ms)

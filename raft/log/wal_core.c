@@ -99,6 +99,19 @@ static int core_make_spare(struct wal_core *core)
 
 /* ---- switching to the next segment ---- */
 
+/* Writes one block where the next write would go, without moving that place. */
+static int core_write_at_end(struct wal_core *core, const uint8_t *block)
+{
+    int rv = core->io->write(core->io, core->file, core->offset, block, WAL_BLOCK_SIZE);
+    if (rv < 0) {
+        char name[WAL_IO_NAME_SIZE];
+        wal_name(name, WAL_NAME_SEGMENT, current_segment(core)->number);
+        return wal_core_error(core, "%s offset %llu: write: %s", name,
+                              (unsigned long long)core->offset, strerror(-rv));
+    }
+    return 0;
+}
+
 /* Behind the last write of the segment that is being left: "it goes on". Without it the loss of the
  * newest files would go unnoticed. Written when the next segment has its name, before anything
  * is in it. */
@@ -116,15 +129,9 @@ static int core_mark_continued(struct wal_core *core)
                                    .size = sizeof *h,
                                    .flags = WAL_WRITE_CONTINUES};
     wal_write_header_seal(h);
-    int rv = core->io->write(core->io, core->file, core->offset, block, WAL_BLOCK_SIZE);
+    int rv = core_write_at_end(core, block);
     free(block);
-    if (rv < 0) {
-        char name[WAL_IO_NAME_SIZE];
-        wal_name(name, WAL_NAME_SEGMENT, current_segment(core)->number);
-        return wal_core_error(core, "%s offset %llu: write: %s", name,
-                              (unsigned long long)core->offset, strerror(-rv));
-    }
-    return 0;
+    return rv;
 }
 
 /* Turns a spare into segment `number` and makes it current. The order is what keeps a crash
@@ -306,6 +313,18 @@ static int core_open_current(struct wal_core *core)
     return core->file < 0 ? wal_core_error(core, "%s: open: %s", name, strerror(-core->file)) : 0;
 }
 
+/* Erases the header of a torn write. Otherwise the next write at this place, if it is torn too, could
+ * supply the missing sectors, and a later recovery would find a write that this one has left out. */
+static int core_erase_torn_write(struct wal_core *core)
+{
+    uint8_t *block = aligned_alloc(WAL_BLOCK_SIZE, WAL_BLOCK_SIZE);
+    CHECK(block != NULL);
+    memset(block, 0, WAL_BLOCK_SIZE);
+    int rv = core_write_at_end(core, block);
+    free(block);
+    return rv;
+}
+
 int wal_core_open(struct wal_core *core, const struct wal_core_config *config, struct wal_io *io,
                   struct wal_recovered *recovered)
 {
@@ -322,6 +341,9 @@ int wal_core_open(struct wal_core *core, const struct wal_core_config *config, s
     }
     if (rv == 0) {
         rv = recovered->fresh ? core_begin_segment(core, 1) : core_open_current(core);
+    }
+    if (rv == 0 && recovered->torn_bytes > 0) {
+        rv = core_erase_torn_write(core);
     }
     wal_listing_close(&listing);
     if (rv != 0) {

@@ -48,8 +48,6 @@ test('sim finds clocks', sim, suite: 'sim', timeout: 300,
 # The seed has this course only with the messages of a leader that resends entries.
 test('sim two leaders with different times', sim, suite: 'sim', timeout: 300,
   args: ['--machine', 'engine', '--seed', '2001592', '--disable-guard', 'n15', '--quiet'])
-# Two crashes tear two writes at the same place, and the padding of the second completes the first.
-test('sim torn write is completed', sim, suite: 'sim', timeout: 300, args: ['--seed', '12436', '--quiet'])
 # And what a log does that cuts off what it should refuse, and a leader that stays on a stuck disk.
 test('sim finds recovery', sim, suite: 'sim', timeout: 300,
   args: ['--disable-guard', 'recovery', '--count', '60', '--expect-violation', '--quiet'])

@@ -25,7 +25,6 @@ struct sim_log_write {
     int file;
     uint64_t offset;
     size_t size; /* 0: nobody knows where, and nothing in it matters */
-    struct sim_log_write *earlier; /* in the list of pending writes */
 };
 
 struct block {
@@ -62,14 +61,11 @@ uint32_t sim_log_model_crc32c(const struct sim_log_model *m, uint64_t index)
     return sim_log_model_term(m, index) != 0 ? m->entries[index - m->base - 1].crc32c : 0;
 }
 
-/* Also frees the earlier writes of its list. */
 static void write_free(struct sim_log_write *w)
 {
-    while (w != NULL) {
-        struct sim_log_write *earlier = w->earlier;
+    if (w != NULL) {
         free(w->ops);
         free(w);
-        w = earlier;
     }
 }
 
@@ -79,7 +75,7 @@ static struct sim_log_write *write_create(struct sim_log_op *ops, size_t count,
 {
     struct sim_log_write *w = calloc(1, sizeof *w);
     CHECK(w != NULL);
-    *w = (struct sim_log_write){ops, count, place->file, place->offset, place->size, NULL};
+    *w = (struct sim_log_write){ops, count, place->file, place->offset, place->size};
     return w;
 }
 
@@ -140,8 +136,6 @@ static void model_write(struct sim_log_model *m, struct sim_log_write *w)
         model_apply_all(m->before, m->last);
         write_free(m->last);
     }
-    write_free(m->pending);
-    m->pending = NULL;
     m->last = w;
     model_apply_all(m, w);
 }
@@ -340,30 +334,23 @@ static bool shorten_log(struct sim_disk *disk, const char *error)
     return true;
 }
 
-/* Is it what completed writes say, or that and one of the interrupted writes? These all went to the
- * same place, so the padding of a later one can complete an earlier one that a recovery had left out.
- * That is safe: nothing was stored in between, so the write merely takes effect late. */
+/* Is it what completed writes say, or that and the one that was under way? */
 static bool judge_whole(struct sim_log_model *m, const struct wal_recovered *r, char *why,
                         size_t size)
 {
-    if (model_agrees(m, r, why, size)) {
-        return true;
-    }
-    for (struct sim_log_write **link = &m->pending; *link != NULL; link = &(*link)->earlier) {
-        struct sim_log_write *w = *link;
+    bool agrees = model_agrees(m, r, why, size);
+    if (!agrees && m->pending != NULL) {
         struct sim_log_model with;
         model_copy(&with, m);
-        model_apply_all(&with, w);
-        bool agrees = model_agrees(&with, r, why, size);
+        model_apply_all(&with, m->pending);
+        agrees = model_agrees(&with, r, why, size);
         free(with.entries);
         if (agrees) {
-            *link = w->earlier;
-            w->earlier = NULL;
-            model_write(m, w);
-            return true;
+            model_write(m, m->pending);
+            m->pending = NULL;
         }
     }
-    return false;
+    return agrees;
 }
 
 /* Without the last write of a process that was killed, and something is wrong with just that
@@ -419,6 +406,8 @@ struct sim_log *sim_log_open(struct sim_disk *disk, uint64_t node_id, uint64_t s
         free(l);
         return NULL;
     }
+    write_free(model->pending);
+    model->pending = NULL;
     return l;
 }
 
@@ -455,9 +444,8 @@ void sim_log_close(struct sim_log *l)
 void sim_log_crash(struct sim_log *l)
 {
     if (l->writing != NULL) {
-        struct sim_log_write *w = write_create(l->writing->ops, l->writing->ops_count, &l->write);
-        w->earlier = l->model->pending;
-        l->model->pending = w;
+        write_free(l->model->pending);
+        l->model->pending = write_create(l->writing->ops, l->writing->ops_count, &l->write);
         l->writing->ops = NULL;
         /* When the disk failed in this very write it has torn it already. */
         if (!sim_disk_has_failed(l->disk)) {

@@ -3,7 +3,7 @@
  *
  * What it owns: the queue of blocks (group commit), tickets, and a model of what must be durable,
  * by which every recovery is judged: it must find exactly what completed writes say, or that and
- * one write that a crash has interrupted since, whole. On a disk with damage it may refuse; and
+ * the one write that was under way at the crash, whole. On a disk with damage it may refuse; and
  * where the damage is in the very last write before a crash it may leave that one out
  * (docs/internals/design/storage.md). */
 #ifndef TESTS_SIM_SIM_LOG_H
@@ -28,7 +28,7 @@ struct sim_log_model {
         uint64_t term;
         uint32_t crc32c;
     } * entries;
-    struct sim_log_write *pending; /* those that crashes have interrupted since the last complete one */
+    struct sim_log_write *pending; /* the write that was under way at the last crash */
     struct sim_log_write *last;    /* the last complete one; what it did is in here already */
     struct sim_log_model *before;  /* without it */
 };

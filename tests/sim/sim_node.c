@@ -369,13 +369,14 @@ void sim_node_start(struct sim_node *n)
     if (sim_fault_on(s, SIM_FAULT_DISK_DEATH) && !s->healing && sim_one_in(s, 10)) {
         sim_disk_arm(n->disk, 1 + (unsigned)sim_below(s, 12)); /* dies again, perhaps in recovery */
     }
+    uint64_t misdirected = s->stats.fired[SIM_FAULT_MISDIRECT]; /* the start writes too */
     n->log = sim_log_open(n->disk, n->id, s->swarm.segment_size, s->options.log_shortens,
                           &n->durable, &recovered, &outcome, error, sizeof error);
     if (n->log == NULL) {
         log_refuses(n, outcome, error);
         return;
     }
-    if (sim_disk_is_hurt(n->disk)) {
+    if (sim_disk_is_hurt(n->disk) && s->stats.fired[SIM_FAULT_MISDIRECT] == misdirected) {
         sim_disk_forget_damage(n->disk); /* all that was durable was found */
         s->stats.harmless++;
     }

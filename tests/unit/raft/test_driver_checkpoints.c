@@ -36,6 +36,26 @@ static void test_checkpoint_waits_for_the_log(void **state)
     world_destroy(w);
 }
 
+/* The leader of term 4 commits entries that this node has long stored. */
+static void test_checkpoint_waits_for_the_term(void **state)
+{
+    (void)state;
+    struct world *w = follower(2, 0);
+    struct frame *f = calloc(1, sizeof *f);
+    frame_add_command(f, 2, 1);
+    receive_append(w, 1, 1, 1, 1, 1, f);
+    make_durable(w);
+    receive_append(w, 1, 4, 2, 1, 2, NULL);
+    struct replica_position p;
+    driver_checkpoint_begin(w->driver, &p);
+    assert_int_equal(p.index, 2);
+    assert_false(driver_checkpoint_may_end(w->driver, &p));
+    make_durable(w);
+    assert_true(driver_checkpoint_may_end(w->driver, &p));
+    free(f);
+    world_destroy(w);
+}
+
 /* A follower with 20 applied entries, and one that is not committed, takes a checkpoint. */
 static uint64_t trimmed_with_hold(uint64_t held_index, uint64_t entries_max)
 {
@@ -323,6 +343,7 @@ int main(void)
     log_init("test_driver_checkpoints", LOG_LEVEL_ERROR);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_checkpoint_waits_for_the_log),
+        cmocka_unit_test(test_checkpoint_waits_for_the_term),
         cmocka_unit_test(test_a_reader_holds_the_log_within_a_limit),
         cmocka_unit_test(test_install_waits_for_the_term),
         cmocka_unit_test(test_install_succeeds_and_fails),

@@ -55,6 +55,8 @@ static void test_every_flipped_bit_is_refused(void **state)
     must_equal_model(f);
     /* In the very last write: no crash leaves a sector that is whole and wrong. */
     file = memory_disk_find(&f->disk, segment_name(name, last));
+    uint8_t intact[WAL_BLOCK_SIZE]; /* a start erases what it takes for a torn write */
+    memcpy(intact, file->data + last_begin, sizeof intact);
     for (uint64_t byte = last_begin; byte < last_begin + SECTOR - 8; byte++) {
         file->data[byte] ^= 1;
         if (byte < last_begin + 64) { /* the write's own header */
@@ -65,7 +67,7 @@ static void test_every_flipped_bit_is_refused(void **state)
             lost.last_index--;
             assert_null(compare(f, &lost));
         }
-        file->data[byte] ^= 1;
+        memcpy(file->data + last_begin, intact, sizeof intact);
     }
     /* A sector that is as before cannot be told from a crash: that write is left out, no more. */
     memset(file->data + last_begin + 2 * SECTOR, 0, SECTOR);
@@ -403,6 +405,27 @@ static void test_forged_header_in_a_torn_write(void **state)
     assert_int_equal(f->recovered.count, 0);
 }
 
+/* A crash tears a write in its padding. After the restart, a second crash stores only the padding of
+ * the next write at that place, which may be the mark that ends the segment. */
+static void test_torn_write_is_not_completed_later(void **state)
+{
+    struct fixture *f = *state;
+    char name[WAL_IO_NAME_SIZE];
+    must_open(f);
+    put_vote(f, 2, 1);
+    struct model durable = f->model;
+    uint64_t padding = f->core.offset + SECTOR;
+    put_vote(f, 3, 1);
+    struct memory_file *file = memory_disk_find(&f->disk, segment_name(name, 1));
+    memset(file->data + padding, 0xAB, SECTOR); /* from the file's earlier life */
+    f->model = durable;
+    must_equal_model(f);
+    assert_int_equal(f->recovered.torn_bytes, WAL_BLOCK_SIZE);
+
+    memset(file->data + padding, 0, SECTOR);
+    must_equal_model(f);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -420,6 +443,7 @@ int main(void)
         TEST(test_what_makes_a_write_valid),
         TEST(test_forged_header_in_a_torn_write),
         TEST(test_zeros_of_a_torn_write),
+        TEST(test_torn_write_is_not_completed_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
