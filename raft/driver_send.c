@@ -249,9 +249,9 @@ static void skip_stored_entries(const struct driver *d, struct raft_message *mes
 
 /* N15: if a peer does not answer within one tick, the core resends all unacknowledged entries with
  * every tick and proposal. The duplicates delay the answers further and can saturate the link. So
- * this removes the entries that are already in flight. If one was lost, the peer rejects the message,
- * and receive_result resets sent_index. Each rejection does that, so after a loss there are
- * duplicates for one round trip. */
+ * this removes the entries that are already in flight. If one was lost, the peer rejects the
+ * message, and receive_result resets sent_index. Each rejection does that, so after a loss there
+ * are duplicates for one round trip. */
 static void skip_sent_entries(const struct driver *d, struct driver_peer *peer,
                               struct raft_append_entries *args)
 {

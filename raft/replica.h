@@ -222,8 +222,8 @@ enum replica_status replica_read(struct replica *r, struct replica_read *req, re
  * replica_checkpoint_abandoned. */
 void replica_position(struct replica *r, struct replica_position *position);
 
-/* Whether the checkpoint at this position may become durable: the log is, up to there. Ask again
- * soon. */
+/* Whether the checkpoint at this position may become durable: the log is, up to there, and so is
+ * the current term. Ask again soon. */
 bool replica_checkpoint_may_end(const struct replica *r, const struct replica_position *position);
 
 /* The checkpoint at this position is durable: the log may be trimmed behind it. Called later than

@@ -313,8 +313,9 @@ static int core_open_current(struct wal_core *core)
     return core->file < 0 ? wal_core_error(core, "%s: open: %s", name, strerror(-core->file)) : 0;
 }
 
-/* Erases the header of a torn write. Otherwise the next write at this place, if it is torn too, could
- * supply the missing sectors, and a later recovery would find a write that this one has left out. */
+/* Erases the header of a torn write. Otherwise the next write at this place, if it is torn too,
+ * could supply the missing sectors, and a later recovery would find a write that this one has left
+ * out. */
 static int core_erase_torn_write(struct wal_core *core)
 {
     uint8_t *block = aligned_alloc(WAL_BLOCK_SIZE, WAL_BLOCK_SIZE);

@@ -143,9 +143,10 @@ struct wal_core {
     char error[WAL_ERROR_SIZE];
 };
 
-/* Recovers and erases a torn last write, or begins a new log in an empty directory. Borrows io until
- * close. On -1 (damage, another cluster's or node's log, a newer format, an I/O error) no complete
- * write was changed on disk and neither core nor recovered needs closing; core->error says why. */
+/* Recovers and erases a torn last write, or begins a new log in an empty directory. Borrows io
+ * until close. On -1 (damage, another cluster's or node's log, a newer format, an I/O error) no
+ * complete write was changed on disk and neither core nor recovered needs closing; core->error says
+ * why. */
 int wal_core_open(struct wal_core *core, const struct wal_core_config *config, struct wal_io *io,
                   struct wal_recovered *recovered);
 /* Also of a core that is all zero, or closed already. */

@@ -231,7 +231,7 @@ static void write_sectors(struct sim_disk *d, struct inode *inode, uint64_t offs
     d->fired[SIM_FAULT_TORN] += keep_of_8 > 0 && keep_of_8 < 8 && size > SECTOR_SIZE;
     inode->used = offset + size > inode->used ? offset + size : inode->used;
     if (keep_of_8 == 8) {
-        /* Zeros erase a write that looked torn. If it was damaged instead, it stays lost. */
+        /* Erasing a write with zeros repairs nothing, so its damage stays on record. */
         if (data[0] != 0) {
             damage_written(d, (int)(inode - d->inodes), offset, size);
         }

@@ -405,8 +405,8 @@ static void test_forged_header_in_a_torn_write(void **state)
     assert_int_equal(f->recovered.count, 0);
 }
 
-/* A crash tears a write in its padding. After the restart, a second crash stores only the padding of
- * the next write at that place, which may be the mark that ends the segment. */
+/* A crash tears a write in its padding. After the restart, a second crash stores only the padding
+ * of the next write at that place, which may be the mark that ends the segment. */
 static void test_torn_write_is_not_completed_later(void **state)
 {
     struct fixture *f = *state;
