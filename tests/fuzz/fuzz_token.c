@@ -118,6 +118,9 @@ static void run_header(struct str value)
         /* Only who holds a secret gets here: the key, or a token that a secret of ours has
          * signed. */
         struct str given = {value.ptr + 7, value.len - 7};
+        while (given.len > 0 && given.ptr[0] == ' ') { /* RFC 9110 allows several spaces */
+            given = (struct str){given.ptr + 1, given.len - 1};
+        }
         CHECK(a.role == ROLE_USER || str_equal(given, str_from(api_key)));
         (void)auth_identify(&keys, &tokens, cache, value, NOW_S + 100000000, &b);
         CHECK(a.role == ROLE_BACKEND || b.role == ROLE_ANYONE);
