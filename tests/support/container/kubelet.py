@@ -32,6 +32,7 @@ class Kubelet:
         self.slices = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
         self.containers: dict[str, Container] = {}  # by pod name
         self.failures: list[str] = []
+        self._attachments: dict[str, threading.Lock] = {}  # by claim name
         self.may_start = threading.Event()  # While it is cleared, new pods stay pending.
         self.may_start.set()
         self._thread(self._watch)
@@ -65,9 +66,18 @@ class Kubelet:
                 if endpoint["conditions"]["ready"]]
 
     def _run_pod(self, pod: Object) -> None:
+        self.may_start.wait()
+        # A ReadWriteOnce volume is attached to one machine at a time, so a replacement waits for the deleted pod.
+        claims = [volume["persistentVolumeClaim"]["claimName"] for volume in pod["spec"].get("volumes", [])
+                  if "persistentVolumeClaim" in volume]
+        with contextlib.ExitStack() as attached:
+            for claim in claims:
+                attached.enter_context(self._attachments.setdefault(claim, threading.Lock()))
+            self._run_with_volumes(pod)
+
+    def _run_with_volumes(self, pod: Object) -> None:
         name = pod["metadata"]["name"]
         path = f"{self.path}/pods/{name}"
-        self.may_start.wait()
         self.api.call("POST", "/api/v1/nodes", {"metadata": {"name": name}})  # 409 if an earlier pod had this name
         if self.api.call("POST", f"{path}/binding", {"metadata": {"name": name}, "target": {"name": name}})[0] != 201:
             return  # already deleted
