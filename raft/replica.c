@@ -442,11 +442,6 @@ static int start_driver(struct replica *r, const struct replica_config *config,
     CHECK(rv == 0);
     r->driver = driver_create(&driver_config, &replica_effects, r);
     driver_restore(r->driver, recovered->base_index, recovered->entries, recovered->count);
-    if (recovered->torn_bytes > 0) {
-        log_info("raft: the last write of the log was incomplete (%llu bytes) and is discarded: it "
-                 "was never acknowledged",
-                 (unsigned long long)recovered->torn_bytes);
-    }
     return driver_start(r->driver, clock_monotonic_ms(), recovered->term, recovered->vote, position,
                         config->start == REPLICA_NEW ? bootstrap : NULL);
 }

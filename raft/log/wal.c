@@ -308,6 +308,10 @@ static void log_recovered(const struct wal *w, const struct wal_recovered *r)
              w->directory, (unsigned long long)r->base_index + 1,
              (unsigned long long)r->base_index + r->count, (unsigned long long)r->term,
              (unsigned long long)r->vote, w->core.segments_count);
+    if (r->torn_bytes > 0) {
+        log_info("log: %s: the last write of the log was incomplete (%llu bytes) and is discarded",
+                 w->directory, (unsigned long long)r->torn_bytes);
+    }
 }
 
 void wal_start(struct wal *w, uv_loop_t *loop)
