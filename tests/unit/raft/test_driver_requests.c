@@ -254,6 +254,59 @@ static void test_repeat_ends_before_the_last_sent_entry(void **state)
     world_destroy(w);
 }
 
+/* N15: another leader has replaced the entries that this node sent in an earlier term. */
+static void test_new_term_forgets_what_was_sent(void **state)
+{
+    (void)state;
+    struct world *w = leader_with_a_late_peer(0);
+    uint64_t committed = w->driver->cache.last;
+    struct request replaced[3];
+    for (size_t i = 0; i < ARRAY_COUNT(replaced); i++) {
+        replaced[i] = (struct request){.status = 1};
+        assert_int_equal(
+            driver_submit(w->driver, w->now_ms, &replaced[i].submit, "abc", 3, submit_cb), 0);
+        make_durable(w);
+        w->now_ms += DRIVER_TICK_MS + DRIVER_GATHER_MS;
+        driver_tick(w->driver, w->now_ms);
+    }
+    assert_true(count_entries(w, 3) >= UNCONFIRMED + 2);
+    struct frame *f = calloc(1, sizeof *f);
+    frame_add_command(f, committed + 1, 3);
+    receive_append(w, 2, 3, committed, 2, committed, f);
+    make_durable(w);
+
+    w->sent_count = 0;
+    w->now_ms += 1100;
+    driver_tick(w->driver, w->now_ms);
+    receive_vote_result(w, 2, 4, true);
+    make_durable(w);
+    receive_vote_result(w, 2, 4, false);
+    make_durable(w);
+    tick_without_3(w);
+    assert_int_equal(w->driver->cache.last, committed + 2);
+    assert_int_equal(count_entries(w, 3), 1); /* the new term's first entry */
+    free(f);
+    world_destroy(w);
+}
+
+/* N15: a peer confirms all entries, loses its disk, and rejects a heartbeat. */
+static void test_peer_that_lost_its_disk_gets_entries_again(void **state)
+{
+    (void)state;
+    struct world *w = leader_with_a_late_peer(0);
+    uint64_t last = w->driver->cache.last;
+    receive_result(w, 3, 2, 0, last);
+    for (int i = 0; i < 40; i++) { /* the core heeds this rejection only after a silence */
+        tick_without_3(w);
+    }
+    w->sent_count = 0;
+    receive_result(w, 3, 2, last, 0);
+    tick_without_3(w);
+    tick_without_3(w);
+    assert_int_equal(count_entries(w, 3), last);
+    world_destroy(w);
+}
+
 static void test_submit_is_bounded(void **state)
 {
     (void)state;
@@ -348,6 +401,8 @@ int main(void)
         cmocka_unit_test(test_late_peer_gets_each_entry_once),
         cmocka_unit_test(test_lost_entries_are_sent_again),
         cmocka_unit_test(test_repeat_ends_before_the_last_sent_entry),
+        cmocka_unit_test(test_new_term_forgets_what_was_sent),
+        cmocka_unit_test(test_peer_that_lost_its_disk_gets_entries_again),
         cmocka_unit_test(test_submit_is_bounded),
         cmocka_unit_test(test_large_appends_are_split),
         cmocka_unit_test(test_read_needs_a_majority_after_it_was_asked),

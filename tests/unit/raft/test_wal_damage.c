@@ -426,6 +426,36 @@ static void test_torn_write_is_not_completed_later(void **state)
     must_equal_model(f);
 }
 
+/* Whichever sectors of the erase reach the disk, the next start recovers every durable entry. */
+static void test_crash_while_a_torn_write_is_erased(void **state)
+{
+    struct fixture *f = *state;
+    char name[WAL_IO_NAME_SIZE];
+    must_open(f);
+    must_open(f); /* creates the spare, so that the erase is the first operation of later starts */
+    put_vote(f, 1, 1);
+    put(f, 1, 1, 100);
+    struct model durable = f->model;
+    uint64_t begin = f->core.offset;
+    put(f, 2, 1, WAL_BLOCK_SIZE);
+    f->model = durable;
+    uint8_t *write = memory_disk_find(&f->disk, segment_name(name, 1))->data + begin;
+    memset(write + WAL_BLOCK_SIZE, 0, WAL_BLOCK_SIZE); /* its second block was not stored */
+    uint8_t torn[WAL_BLOCK_SIZE];
+    memcpy(torn, write, sizeof torn);
+
+    for (int attempt = 0; attempt < 200; attempt++) {
+        memcpy(write, torn, sizeof torn);
+        f->disk.crash_at = f->disk.operations + 1;
+        must_refuse(f, "the erase failed");
+        assert_non_null(strstr(f->core.error, ": write: "));
+        memory_disk_revive(&f->disk);
+        must_equal_model(f);
+        must_equal_model(f);
+        assert_int_equal(f->recovered.torn_bytes, 0);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -444,6 +474,7 @@ int main(void)
         TEST(test_forged_header_in_a_torn_write),
         TEST(test_zeros_of_a_torn_write),
         TEST(test_torn_write_is_not_completed_later),
+        TEST(test_crash_while_a_torn_write_is_erased),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
