@@ -258,10 +258,10 @@ def orders_of(cluster, sale, user):
     return cluster.stage.expect(200, "GET", path, who="backend").json["items"]
 
 
-def check_log(driver, allowed="Failed to load resource"):
+def check_log(driver, allowed="Failed to load resource", *also_allowed):
     """Nothing that the page's policy forbids, and no error in its code."""
     lines = [entry["message"] for entry in driver.get_log("browser")]
-    assert not [line for line in lines if allowed not in line and "favicon" not in line], lines
+    assert not [line for line in lines if not any(text in line for text in (allowed, *also_allowed, "favicon"))], lines
 
 
 browsers = contextlib.ExitStack()  # of one process; main() closes them

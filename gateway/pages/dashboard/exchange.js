@@ -2,7 +2,7 @@
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
 import { $, list, make, put } from "./parts.js"
-import { change, confirm, tell } from "./question.js"
+import { change, confirm, showDialog, tell } from "./question.js"
 
 const SINGLE_UNITS_MAX = 10 /* with more units, one choice stands for a whole order line */
 
@@ -25,11 +25,9 @@ async function choose(name, held, sale, prices, sum) {
         make("option", { value: sku, selected: sku === row.sku, textContent: `${articleOf({ sku }, sale)}, ${sum(price)}${soldOut(sku) ? ", sold out" : ""}` }))))
     put(d.querySelector("h2"), `Exchange ${name}`)
     d.querySelector("p").replaceChildren(...rows.map((row, i) => make("label", {}, make("span", { textContent: `Instead of ${articleOf(row, sale)}` }), selects[i])))
-    user.value = d.returnValue = ""
+    user.value = ""
     d.querySelector("[type=button]").onclick = () => d.close() /* Enter in the field continues */
-    d.showModal()
-    await new Promise(done => d.addEventListener("close", done, { once: true }))
-    return d.returnValue ? { lines: merge(rows.map((row, i) => ({ sku: selects[i].value, quantity: row.quantity }))), user: user.value.trim() } : null
+    return await showDialog(d) ? { lines: merge(rows.map((row, i) => ({ sku: selects[i].value, quantity: row.quantity }))), user: user.value.trim() } : null
 }
 
 function aboutMoney(order, difference, sum) {
@@ -59,7 +57,7 @@ export async function exchange(order, name, sum) {
     const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${list(lines.map(line => articleOf(line, sale)))}. ${aboutMoney(order, difference, sum)}`,
         waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over",
         paid && givesBack ? { label: "What becomes of the units that come back?", options: [["yes", "On sale again"], ["no", "Not for sale again"]] } : undefined)
-    const done = restock && await change(`/v1/orders/${order.order_id}/exchange`,
+    const done = restock && await change(`Exchange ${name}`, `/v1/orders/${order.order_id}/exchange`,
         { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false } })
     return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
         + (done.refunded_now > 0 ? ` ${refundAdvice().after(sum(done.refunded_now))}` : "") }

@@ -26,7 +26,7 @@ async function moveLeader(c) {
         return
     }
     const to = await confirm("Move the leader?", "Orders are delayed by about 0.1 s. No order is lost.", "Move", { label: "To", options: ready })
-    if (to) await change("/v1/cluster/leader", { node_id: Number(to) }, "PUT")
+    if (to) await change("Move the leader", "/v1/cluster/leader", { node_id: Number(to) }, "PUT")
 }
 
 /* ---- events on their way ---- */

@@ -51,13 +51,14 @@ const theUnits = n => n === 1 ? "The unit" : `The ${n} units`
 async function extend(order) {
     const until = Date.parse(order.pay_by) + MORE_TIME_MS
     const sure = await confirm(`15 more minutes for ${nameOf(order)}?`, `The buyer can pay until ${moment(until)}. ${theUnits(heldUnits(order))} stay${heldUnits(order) === 1 ? "s" : ""} reserved until then.`, "Give 15 minutes")
-    return sure && await change(`/v1/orders/${order.order_id}/extend`, { pay_by: new Date(until).toISOString() }) && `${nameOf(order)} can be paid until ${moment(until)}.`
+    return sure && await change(`15 more minutes for ${nameOf(order)}`, `/v1/orders/${order.order_id}/extend`, { pay_by: new Date(until).toISOString() })
+        && `${nameOf(order)} can be paid until ${moment(until)}.`
 }
 
 async function cancel(order) {
     const free = heldUnits(order) === 1 ? "is" : "are"
     const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} released immediately. The buyer owes nothing. ${refundAdvice().late}`, "Cancel the order")
-    return sure && await change(`/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
+    return sure && await change(`Cancel ${nameOf(order)}`, `/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
 }
 
 /* The button, what it does, and its route if that has another name. */

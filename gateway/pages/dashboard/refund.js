@@ -3,7 +3,7 @@ import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
 import { articleOf, heldLines, unitsOf } from "./exchange.js"
 import { $, decimalsOf, list, make, put } from "./parts.js"
-import { change, confirm, tell } from "./question.js"
+import { change, confirm, showDialog, tell } from "./question.js"
 
 /* The units that left the stock with the order's last refund. */
 export const restockableLines = order => order.lines.filter(line => line.restockable > 0).map(line => ({ sku: line.sku, quantity: line.restockable }))
@@ -39,13 +39,11 @@ async function choose(title, offered, sale, money) {
         make("label", {}, make("span", { textContent: `Units of ${articleOf({ sku: line.sku }, sale)} (up to ${line.quantity})` }), inputs[i])))
     d.querySelector(".amount").hidden = !money
     put(d.querySelector(".amount span"), money ? `Amount (optional, from 0 to ${money.sum(money.left)})` : "")
-    field.value = d.returnValue = ""
+    field.value = ""
     d.oninput = validate
     validate()
     d.querySelector("[type=button]").onclick = () => d.close() /* Enter in a field continues */
-    d.showModal()
-    await new Promise(done => d.addEventListener("close", done, { once: true }))
-    return d.returnValue ? { lines: chosenLines(), amount: chosenAmount() } : null
+    return await showDialog(d) ? { lines: chosenLines(), amount: chosenAmount() } : null
 }
 
 /* What a choice means: the request without `restock`, the amount if it is known, and the sentence for the question. */
@@ -74,7 +72,7 @@ export async function refund(order, name, sum, sale) {
     const label = `What becomes of the ${units === 1 ? "unit" : `${units} units`}?`
     const answer = await confirm(`Refund ${name}?`, sentences.filter(Boolean).join(" "), amount === undefined ? "Refund" : `Refund ${sum(amount)}`,
         units > 0 ? { label, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
-    const done = answer && await change(`/v1/orders/${order.order_id}/refund`, { ...body, restock: answer === "yes" })
+    const done = answer && await change(`Refund ${name}`, `/v1/orders/${order.order_id}/refund`, { ...body, restock: answer === "yes" })
     return done && `${name} is ${done.status === "refunded" ? "refunded" : "partly refunded"}. `
         + (done.refunded_now > 0 ? refundAdvice(order).after(sum(done.refunded_now)) : "No money goes back.")
 }
@@ -85,6 +83,6 @@ export async function restock(order, name, sale) {
     if (!chosen) return ""
     const articles = articlesOf(chosen.lines, sale)
     const sure = await confirm(`Restock ${name}?`, `This puts ${articles} back on sale immediately. No money goes back.`, "Restock")
-    const done = sure && await change(`/v1/orders/${order.order_id}/refund`, { lines: chosen.lines, amount: 0, restock: true })
+    const done = sure && await change(`Restock ${name}`, `/v1/orders/${order.order_id}/refund`, { lines: chosen.lines, amount: 0, restock: true })
     return done && `Back on sale: ${articles}.`
 }

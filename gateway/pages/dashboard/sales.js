@@ -51,7 +51,7 @@ const DEEDS = {
 function button(sale, deed, renew) {
     const [word, about] = DEEDS[deed], title = titleOf(sale)
     return make("button", { type: "button", textContent: word + "…", ariaLabel: `${word} ${title}…`, onclick: async () => {
-        if (await confirm(`${word} ${title}?`, about, word) && await change(`/v1/sales/${encodeURIComponent(sale.id)}/${deed}`)) renew()
+        if (await confirm(`${word} ${title}?`, about, word) && await change(`${word} ${title}`, `/v1/sales/${encodeURIComponent(sale.id)}/${deed}`)) renew()
     } })
 }
 

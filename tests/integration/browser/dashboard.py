@@ -94,6 +94,7 @@ class Gateway(http.server.ThreadingHTTPServer):
         self.sales, self.asked, self.draw = sales, collections.Counter(), "sealed"
         self.cluster, self.role, self.orders, self.changed, self.silent = {}, role, [], [], False
         self.history, self.archive_away, self.sinks = [], False, []
+        self.timeouts = []  # the next change waits for such an event, and then gets 504
         self.routes = [r.target for r in routes.ROUTES if r.who == "anyone" or role in (*r.who.split(), "admin")]
         super().__init__(("127.0.0.1", 0), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -166,6 +167,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         assert self.server.allows("POST", self.path) and len(self.headers["Idempotency-Key"]) == 32, self.path
+        if self.server.timeouts:
+            self.server.timeouts.pop().wait(PATIENCE_S)
+            self.send(504, "{}", "application/problem+json")
+            return
         self.send(200, json.dumps(self.server.change(self.path, body)), "application/json")
 
     def send_page(self, path):
@@ -485,6 +490,57 @@ def test_orders(driver):
         assert not driver.find_elements(By.CSS_SELECTOR, ".found button"), "nothing is left to do"
 
 
+def go_back_and_press(driver, dialog, label):
+    """Clicks both buttons before the browser sends the dialog's close event, and waits for that event."""
+    driver.execute_async_script("""
+        const [selector, label, done] = arguments, dialog = document.querySelector(selector)
+        dialog.addEventListener("close", () => done(), { once: true })
+        dialog.querySelector("button:not(.go)").click()
+        document.querySelector(`.found [aria-label^='${label}']`).click()""", dialog, label)
+
+
+def test_question_right_after_go_back(driver):
+    """The late close event of one question must not answer the next."""
+    with dashboard(driver, *SEVENTEEN, role="support", sees=".verdict.ok") as gateway:
+        gateway.orders = [order(1, "pending_payment", reference="H-1"), order(2, "paid")]
+        find(driver, "ann.berg")
+        press_with_keys(driver, "15 more minutes…")
+        go_back_and_press(driver, ".ask", "Cancel order")
+        press_with_keys(driver, "Cancel the order")
+        eventually(driver, lambda: text_of(driver, ".find p") == "H-1 is cancelled.", "nobody says that it is done")
+
+        press_with_keys(driver, "Refund…")
+        go_back_and_press(driver, ".refund", "Refund")
+        press_with_keys(driver, "Continue")
+        eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €129.00", "the refund is not confirmed")
+        press_with_keys(driver, "Refund €129.00")
+        eventually(driver, lambda: "Now refund €129.00" in text_of(driver, ".find p"), "nobody says that it is done")
+        assert [path for path, _ in gateway.changed] == ["/v1/orders/0C4M7A1C00R01/cancel", "/v1/orders/0C4M7A1C00R02/refund"]
+
+
+def test_request_fails_during_a_question(driver):
+    """The open question stays, and the offer to retry follows it."""
+    with dashboard(driver, *SEVENTEEN, role="support", sees=".verdict.ok") as gateway:
+        gateway.orders = [order(1, "pending_payment", reference="H-1")]
+        gateway.timeouts.append(timeout := threading.Event())
+        find(driver, "H-1")
+        press_with_keys(driver, "Cancel order…", "Cancel the order")
+        eventually(driver, lambda: not gateway.timeouts, "the cancellation is not sent")
+        driver.find_element(By.CSS_SELECTOR, ".found [aria-label^='15 more']").click()  # Tabbing could outlast the request.
+        driver.execute_script("performance.clearResourceTimings()")
+        timeout.set()
+        has_response = "return performance.getEntriesByType('resource').some(entry => entry.name.endsWith('/cancel'))"
+        eventually(driver, lambda: driver.execute_script(has_response), "the cancellation gets no response")
+        press_with_keys(driver, "Give 15 minutes")
+        eventually(driver, lambda: text_of(driver, ".find p").startswith("H-1 can be paid until "), "the deadline stays")
+        eventually(driver, lambda: driver.find_elements(By.CSS_SELECTOR, ".found button"), "the order is not read again")
+        assert text_of(driver, ".ask h2") == "Cancel H-1: no response"
+        press_with_keys(driver, "Retry")
+        eventually(driver, lambda: text_of(driver, ".find p") == "H-1 is cancelled.", "the cancellation is not retried")
+        assert [path.rpartition("/")[2] for path, _ in gateway.changed] == ["extend", "cancel"]
+        check_log(driver, "DOM] Password forms", "status of 504")
+
+
 def test_orders_without_postgres(driver):
     """A list gives the orders in memory, and fails at its next page: those are shown, with what may be missing."""
     older = "Older orders cannot be searched until PostgreSQL is back."
@@ -508,7 +564,7 @@ def test_checkout_service(driver):
             assert "Continue only if the buyer already has the money." in text_of(driver, ".ask p")
             if role == "support":
                 press_with_keys(driver, "Go back", "Cancel order…")
-                assert text_of(driver, ".ask p").endswith("the checkout service refunds it.")
+                eventually(driver, lambda: text_of(driver, ".ask p").endswith("the checkout service refunds it."), "no advice")
 
 
 def test_unknown_who_refunds(driver):

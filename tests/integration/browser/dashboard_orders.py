@@ -92,6 +92,7 @@ def check_older_format(driver, c):
     look_up(driver, order, "paid")
     choose(driver, "Refund…", "1", "0")
     confirm(driver, "Refund €0.00")
+    eventually(driver, lambda: text_of(driver, ".ask h2") == f"Refund {order}: nothing was changed", "the refusal is not shown")
     assert "newer data format" in confirm(driver, "OK")
     found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "seat")
     assert (found["status"], found["refunded_amount"], sku["sold"], sku["available"]) == ("paid", 0, 2, 98)
