@@ -8,6 +8,7 @@
 #include "engine/store/map.h"
 #include "engine/store/memory_part.h"
 #include "engine/store/rank_tree.h"
+#include "proto/format_rules.h"
 
 #define DIGEST_MARKS 16
 #define WINDOW       32 /* commands decoded ahead, so that memory is fetched before it is needed */
@@ -119,6 +120,12 @@ STATE_TABLES(KEPT_ACCESS, SLAB_ACCESS, SIDE_ACCESS)
 static inline bool format_in_force(const struct engine *e, uint32_t format)
 {
     return e->root->format >= format;
+}
+
+/* The same for the rules of format 7 and later, which have names. */
+static inline bool rule_in_force(const struct engine *e, enum format_rule rule)
+{
+    return format_has_rule(e->root->format, rule);
 }
 
 /* Whether PostgreSQL takes the events, now or one day: see database.c. */

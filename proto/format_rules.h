@@ -1,0 +1,45 @@
+/* format_rules: the rules that data formats 7 and later introduce, by name.
+ *
+ * Code asks for a rule with rule_in_force (engine/state/state.h) or format_has_rule. While a rule is not in force, the
+ * behaviour beside it applies. docs/reference/compatibility.md describes both for users. */
+#ifndef PROTO_FORMAT_RULES_H
+#define PROTO_FORMAT_RULES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* clang-format off */
+#define FORMAT_RULES(RULE) \
+    /*   name                       format, behaviour in older formats */ \
+    RULE(ONLY_HELD_MONEY_BUYS,      7, "refunded money and discounts buy more in an exchange") \
+    RULE(LIMITS_OUTLAST_RETENTION,  7, "orders that have left memory do not count against the limits per user") \
+    RULE(REPLACEMENT_KEEPS_VERSION, 7, "a replacement accepts the extras of an outdated checkout") \
+    RULE(PAUSE_KEEPS_HOLDS,         7, "a pause ends the holds of a waiting line") \
+    RULE(NEXT_SALE_KEEPS_STOCK,     7, "buyers of a closed sale can take the stock of the next sale") \
+    RULE(INSTANT_TURN_CAN_STRIKE,   7, "no order from a waiting line earns a strike") \
+    RULE(CLOSED_GIFT_STAYS,         7, "a buyer can cancel a free order that is closed for shipping") \
+    RULE(EXCHANGE_ADDS_NO_GIFTS,    7, "a buyer can add free units by an exchange at any time") \
+    RULE(ONLY_FILLABLE_ENTRIES,     7, "entries that cannot be filled block exchanges and late payments") \
+    RULE(DRAW_LIST_IS_STORED,       7, "the entries of a draw are lost when they leave memory") \
+    RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised")
+/* clang-format on */
+
+#define RULE_NAME(name, format, before) RULE_##name,
+enum format_rule { FORMAT_RULES(RULE_NAME) };
+#undef RULE_NAME
+
+/* The format that introduces a rule. */
+static inline uint32_t rule_format(enum format_rule rule)
+{
+#define RULE_FORMAT(name, format, before) (format),
+    static const uint8_t formats[] = {FORMAT_RULES(RULE_FORMAT)};
+#undef RULE_FORMAT
+    return formats[rule];
+}
+
+static inline bool format_has_rule(uint64_t format, enum format_rule rule)
+{
+    return format >= rule_format(rule);
+}
+
+#endif
