@@ -270,7 +270,9 @@ static void initialize(struct run *r)
     struct reader *in = &r->in;
     struct generator *g = &r->generator;
     struct command c = {.kind = COMMAND_INIT, .scope = STR_LITERAL("sys")};
-    uint32_t format = FORMAT_NEWEST - fuzz_below(in, FORMAT_NEWEST);
+    /* The first byte is the format itself, so that a stored input keeps it when a format is added. */
+    uint32_t named = fuzz_below(in, FORMAT_NEWEST + 1);
+    uint32_t format = named != 0 ? named : FORMAT_NEWEST;
     struct command_limits *l = &c.init.limits;
     c.init.shards = 1 + fuzz_below(in, 4);
     l->skus_max = ARRAY_COUNT(skus) + ARRAY_COUNT(kits) - fuzz_below(in, 2);
@@ -391,7 +393,7 @@ static void cover_format(uint32_t format, bool write_seeds)
         for (size_t i = 0; i < sizeof script; i++) {
             script[i] = (uint8_t)prng_next(&prng);
         }
-        script[0] = (uint8_t)(FORMAT_NEWEST - format);
+        script[0] = (uint8_t)format;
         fuzz_one(script, sizeof script);
         if (write_seeds && n < SEEDS_PER_FORMAT) {
             char name[32];
