@@ -6,7 +6,7 @@
  * Each sale is lived through in stories, one a rule; time jumps from deadline to deadline. At the
  * end what is due leaves memory, step by step, and all invariants must hold.
  *
- *     lives [FORMAT]      the data format that is in force: 1 to 6 */
+ *     lives [FORMAT]      the data format that is in force; 1 by default */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -15,7 +15,8 @@ endforeach
 lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c', 'stories_format_3.c',
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
-foreach format : ['1', '2', '3', '4', '5', '6']
+data_formats = ['1', '2', '3', '4', '5', '6', '7']
+foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
@@ -26,7 +27,7 @@ test('golden-data', find_program('python3'), args: [files('check.py'), meson.pro
 test('golden-database', find_program('python3'), args: [files('database.py'), meson.project_build_root(), golden_paths],
   suite: 'main', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 # One script of requests and commands, and what the release answered that format1-4bd068a is of.
-foreach data_format : ['1', '2', '3', '4', '5', '6']
+foreach data_format : data_formats
   test('golden-programs-format' + data_format, find_program('python3'),
     args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
     suite: 'main', timeout: 180, depends: [first_format, holdfast_gateway, holdfastctl])

@@ -28,7 +28,7 @@ from gateway_harness import Answer  # noqa: E402
 from private_pg import PrivatePostgres  # noqa: E402
 from programs_script import COMMANDS, GIFTS, LOCAL_COMMANDS, REQUESTS  # noqa: E402
 
-FORMATS = ("1", "2", "3", "4", "5", "6")
+FORMATS = ("1", "2", "3", "4", "5", "6", "7")
 HEADERS = ("allow", "cache-control", "content-type", "etag", "holdfast-stock", "idempotency-replayed", "location",
            "preference-applied", "retry-after", "www-authenticate")
 ROLES = ("admin", "backend", "viewer", "payments")  # that there were
@@ -38,24 +38,25 @@ ANY = {"number": "any number", "text": "any text"}
 LIBRARY_MESSAGE = re.compile(r"Failed to connect to .*")  # in a recording: libcurl's, which its versions word differently
 
 # Request or command: (the formats in which it is answered otherwise, why).
+SINCE_2 = FORMATS[1:]
 RECORDED = "a signed payment event is answered with 200 once it is recorded: `outcome` says what became of it"
 GIFT = "an order that costs nothing is paid at once"
 DIFFERENCES = {
-    "version": ("123456", "it is a later one"),
-    "the same sale": ("123456", "201 is for a sale that was made just now"),
-    "one sale for its admin": ("23456", "who sees more than the public may not share a cache with it"),
-    "window over": ("123456", "the sale is not closed: the time to get rights is over"),
-    "other amount": ("123456", RECORDED),
-    "other currency": ("123456", RECORDED),
-    "paid twice": ("123456", RECORDED),
-    "pay what is refunded": ("123456", RECORDED),
-    "payment of no order": ("23456", RECORDED),
-    "free": ("23456", GIFT),
-    "free again": ("23456", GIFT),
-    "free 2": ("23456", GIFT),
-    "free 3": ("23456", GIFT),
-    "refund a free order": ("23456", GIFT),
-    "read a free order": ("23456", GIFT),
+    "version": (FORMATS, "it is a later one"),
+    "the same sale": (FORMATS, "201 is for a sale that was made just now"),
+    "one sale for its admin": (SINCE_2, "who sees more than the public may not share a cache with it"),
+    "window over": (FORMATS, "the sale is not closed: the time to get rights is over"),
+    "other amount": (FORMATS, RECORDED),
+    "other currency": (FORMATS, RECORDED),
+    "paid twice": (FORMATS, RECORDED),
+    "pay what is refunded": (FORMATS, RECORDED),
+    "payment of no order": (SINCE_2, RECORDED),
+    "free": (SINCE_2, GIFT),
+    "free again": (SINCE_2, GIFT),
+    "free 2": (SINCE_2, GIFT),
+    "free 3": (SINCE_2, GIFT),
+    "refund a free order": (SINCE_2, GIFT),
+    "read a free order": (SINCE_2, GIFT),
     "cancel a free order": ("2", "format 2 cannot cancel what is paid"),
     "cancel it again": ("2", "likewise"),
 }

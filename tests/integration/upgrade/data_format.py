@@ -21,8 +21,8 @@ from earlier_build import SKIPPED, build_of
 from skips import require_postgres, skip_part
 
 BUILD = harness.build()
-NEWEST, NEEDED = 6, 33  # the newest format, and the last migration that it needs
-RAISE = ("cluster", "format", "raise", "--to", str(NEWEST), "--yes")
+RELEASED, NEEDED = 6, 33  # the format of new clusters, and the last migration that it needs
+RAISE = ("cluster", "format", "raise", "--to", str(RELEASED), "--yes")
 
 
 def cluster(*options: str, **more: Any) -> Cluster:
@@ -52,19 +52,19 @@ def test_without_a_schema(server: PrivatePostgres) -> None:
     """It begins all the same, in format 1, and says what to do; the raise is refused until that is done."""
     url = server.database("empty")
     with cluster("--postgres-url", url) as c:
-        c.node(1).process.wait_for(rf"begins in data format 1, not {NEWEST}: PostgreSQL has migrations up to 0, "
-                                   rf"and format {NEWEST} needs {NEEDED}: run holdfastctl migrate up. "
-                                   rf"Then run holdfastctl cluster format raise --to {NEWEST}")
-        shown = c.ctl_json("cluster", "format", says=f"cluster format raise --to {NEWEST}")
-        assert (shown["format"], shown["raise_to"]) == (1, NEWEST), shown
+        c.node(1).process.wait_for(rf"begins in data format 1, not {RELEASED}: PostgreSQL has migrations up to 0, "
+                                   rf"and format {RELEASED} needs {NEEDED}: run holdfastctl migrate up. "
+                                   rf"Then run holdfastctl cluster format raise --to {RELEASED}")
+        shown = c.ctl_json("cluster", "format", says=f"cluster format raise --to {RELEASED}")
+        assert (shown["format"], shown["raise_to"]) == (1, RELEASED), shown
         c.ctl(*RAISE, status=REFUSED, says="run holdfastctl migrate up")
         migrate(c, url)
         forget_migrations(server, url, NEEDED - 1)
-        c.ctl(*RAISE, status=REFUSED, says=f"up to {NEEDED - 1}, and format {NEWEST} needs {NEEDED}")
+        c.ctl(*RAISE, status=REFUSED, says=f"up to {NEEDED - 1}, and format {RELEASED} needs {NEEDED}")
         assert in_force(c) == 1
         remember_migrations(server, url)
         c.ctl(*RAISE)
-        assert in_force(c) == NEWEST
+        assert in_force(c) == RELEASED
 
 
 def test_migrated_meanwhile(server: PrivatePostgres) -> None:
@@ -76,7 +76,7 @@ def test_migrated_meanwhile(server: PrivatePostgres) -> None:
         assert not c.node(1).status()["ready"]
         migrate(c, url)
         c.wait_ready()
-        assert in_force(c) == NEWEST
+        assert in_force(c) == RELEASED
 
 
 def test_postgres_is_away(server: PrivatePostgres) -> None:
@@ -84,7 +84,7 @@ def test_postgres_is_away(server: PrivatePostgres) -> None:
     nowhere = url.replace(server.dir, server.dir + "/nowhere")
     assert nowhere != url
     with cluster("--postgres-url", nowhere) as c:
-        c.node(1).process.wait_for(f"begins in data format 1, not {NEWEST}: cannot check whether PostgreSQL has the")
+        c.node(1).process.wait_for(f"begins in data format 1, not {RELEASED}: cannot check whether PostgreSQL has the")
         c.ctl(*RAISE, status=REFUSED, says="cannot check whether PostgreSQL")
         assert in_force(c) == 1
 
@@ -99,7 +99,7 @@ def test_one_of_two_servers(server: PrivatePostgres) -> None:
     servers.write_text(f"b {second}\n", encoding="utf-8")
     c.node_options += ["--postgres-url", first, "--postgres-servers-file", str(servers)]
     with c:
-        c.node(1).process.wait_for(f"begins in data format 1, not {NEWEST}: PostgreSQL server 'b' has migrations up to 15")
+        c.node(1).process.wait_for(f"begins in data format 1, not {RELEASED}: PostgreSQL server 'b' has migrations up to 15")
         c.ctl(*RAISE, status=REFUSED, says="PostgreSQL server 'b'")
         remember_migrations(server, second)
         c.ctl(*RAISE)
@@ -141,9 +141,9 @@ def test_cluster_init_migrates(server: PrivatePostgres) -> None:
     """With the rights of who runs it. Who may not is told, and the cluster begins without."""
     server.sql("CREATE ROLE guest LOGIN")
     for name, user, begins_in, says in (
-            ("ours", "postgres", NEWEST, "migrations were applied"),
+            ("ours", "postgres", RELEASED, "migrations were applied"),
             ("theirs", "guest", 1,
-             f"holdfastctl migrate up && holdfastctl cluster format raise --to {NEWEST} --confirm {NEWEST}")):
+             f"holdfastctl migrate up && holdfastctl cluster format raise --to {RELEASED} --confirm {RELEASED}")):
         url = server.database(name)
         with nodes(BUILD, 2, node_options=["--shards", "4", "--postgres-url", url]) as c:
             for node in c.nodes:
@@ -168,7 +168,7 @@ def test_an_older_member(_server: PrivatePostgres) -> None:
         assert in_force(c) == 1
         said = [line for node in c.nodes[:2] for line in node.process.lines if "begins in data format" in line]
         assert len(said) == 1, said
-        assert f"1, not {NEWEST}: node 3 reads formats up to 1: upgrade it." in said[0], said
+        assert f"1, not {RELEASED}: node 3 reads formats up to 1: upgrade it." in said[0], said
         c.ctl(*RAISE, status=REFUSED, says="node 3 reads formats up to 1")
         c.node(3).stop()
         c.node(3).start()
