@@ -224,6 +224,15 @@ CREATE TABLE IF NOT EXISTS holdfast.audit_log (
 );
 CREATE INDEX IF NOT EXISTS audit_log_time ON holdfast.audit_log (happened_at);
 
+-- The sealed lists of draws, in pages. The entry IDs are anonymous. Only the first PostgreSQL server has these rows.
+CREATE TABLE IF NOT EXISTS holdfast.draw_lists (
+    seal           text NOT NULL,   -- The SHA-256 hash of the whole list, as the draw shows it.
+    entries_before bigint NOT NULL, -- The number of entries on earlier pages.
+    sale_id        text NOT NULL,   -- The sale. It has several lists if it was sealed again after a rehearsal or a restore.
+    entry_ids      text NOT NULL,   -- 16 hex digits and a line feed for each entry, in ascending order.
+    PRIMARY KEY (seal, entries_before)
+);
+
 -- ---- Events, and where they go ----
 
 -- One row per event. The first five columns are those that Debezium's outbox event router expects by default.
@@ -415,7 +424,7 @@ BEGIN
         WHERE g.table_schema = 'holdfast' AND g.table_name = 'payments' AND g.privilege_type = 'INSERT'
     LOOP
         EXECUTE format('GRANT SELECT, INSERT, UPDATE ON holdfast.stock_changes, holdfast.sale_changes TO %s', writer);
-        EXECUTE format('GRANT SELECT, INSERT ON holdfast.audit_log TO %s', writer);
+        EXECUTE format('GRANT SELECT, INSERT ON holdfast.audit_log, holdfast.draw_lists TO %s', writer);
         EXECUTE format('GRANT SELECT ON holdfast.moved_shards, holdfast.refunds TO %s', writer);
     END LOOP;
 END $$;
