@@ -242,6 +242,14 @@ def check_refusals(shop, backup):
     check_the_question(shop, backup)
 
 
+def check_export(host):
+    """The data and the backup are in the configuration's directory."""
+    pathlib.Path("passphrase").write_text("a long passphrase")
+    rows = PLAIN.ctl_json("config", "export", "host.config", "--config-dir", host.dir, "--passphrase-file", "passphrase")
+    assert {row["path"] for row in rows} == {str(path) for path in (host.dir, *host.dir.iterdir())
+                                             if path.name not in ("data", "backup")}, rows
+
+
 def test_refusals_and_losses(shop):
     host = shop.set_up()
     with host.running():
@@ -253,6 +261,7 @@ def test_refusals_and_losses(shop):
         lost = host.sell(5)
         host.ctl("audit", "--wait", "60s")
         complete = host.copy_backup("complete")
+        check_export(host)
         host.recover(backup, status=FAILURE, says=("is still running", "nothing was changed"))
     old_id = host.option("cluster-id")
     check_refusals(shop, backup)

@@ -18,12 +18,27 @@ PASSPHRASE = "correct horse battery"
 ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
 REFERENCED = ("root key", "pgpass", "ca.pem", "relay.url", "relay.pgpass", "servers", "b.key", "words/de.json",
               "tls.pem", "tls.key")
+# Release 0.4.0 exported these files of /srv/shop as OLD_EXPORT. The content of each is its name, unless it is an identity.
+OLD_EXPORT = pathlib.Path(__file__).resolve().with_name("export-0.4.0.config")
+CONFIGURATION = ("node.ini", "keys/identity", "lock/pgpass", "data/root.key")
+NODE = ("identity", "lock", "log/0000000000000001.wal", "log/0000000000000002.tmp", "checkpoint/CURRENT",
+        "checkpoint/gen-00000001/data.mdb", "checkpoint/gen-00000001/lock.mdb")
+BACKUP = ("lock", f"log-{1:020}.log", f"snapshot-{1:020}.snapshot", f"snapshot-{2:020}.snapshot.part",
+          f"postgres-{1:020}-main.dump", f"postgres-{1:020}-main.dump.sha256")
+STORED = (*(f"{folder}/{name}" for folder in ("data", "data.damaged-2026") for name in NODE),
+          *(f"disk/copies/cluster/{name}" for name in BACKUP), "recover.bundle")
 
 
 def write(path, text, mode=0o600):
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(text, encoding="utf-8")
     path.chmod(mode)
+
+
+def write_shop(top, names, suffix=""):
+    for name in names:
+        is_identity = name in STORED and name.endswith("/identity")
+        write(top / name, ("holdfast-node 2\n" if is_identity else name) + suffix)
 
 
 def tree(top):
@@ -136,6 +151,24 @@ data-dir = {other}/none
         before = file.read_bytes()
         self.ctl(FAILURE, "export", file, "--config-dir", self.root, says=f"missing, named in {self.root}/node.ini")
         self.assertEqual(file.read_bytes(), before)
+
+    def test_data_and_backups_are_not_exported(self):
+        shop = self.root / "shop"
+        write_shop(shop, CONFIGURATION + STORED)
+        os.truncate(shop / "data" / NODE[2], 17 << 20)
+        (shop / "disk/copies/checkout").mkdir()
+        (shop / "backup").symlink_to(shop / "disk/copies")
+        results = self.ctl(OK, "export", self.root / "export", "--config-dir", shop, says=f"{shop}/backup is left out")
+        self.assertEqual(set(results), {str(shop / name) for name in (*CONFIGURATION, "", "keys", "lock", "data")})
+
+    def test_data_and_backups_are_not_imported(self):
+        shop = self.root / "srv/shop"
+        self.ctl(OK, "import", OLD_EXPORT, "--root", self.root, says="/srv/shop/disk is left out")
+        self.assertEqual(set(tree(shop)), {*CONFIGURATION, "keys", "lock", "data"})
+        write_shop(shop, STORED, "has changed since the export")
+        before = tree(shop)
+        self.ctl(OK, "import", OLD_EXPORT, "--root", self.root, "--yes")
+        self.assertEqual(tree(shop), before)
 
     def test_refusals(self):
         self.ctl(USAGE, "export", self.host / "shop.key", "--config-dir", self.etc, says="is not an earlier export")

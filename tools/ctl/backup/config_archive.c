@@ -90,15 +90,21 @@ struct config_entry *config_archive_add(struct config_archive *a, const char *pa
     return &a->entries[at];
 }
 
+void config_archive_remove(struct config_archive *a, size_t position)
+{
+    struct config_entry *e = &a->entries[position];
+    if (e->content.data != NULL) {
+        sodium_memzero(e->content.data, e->content.len);
+    }
+    text_close(&e->content);
+    free(e->path);
+    memmove(e, e + 1, (--a->count - position) * sizeof *e);
+}
+
 void config_archive_close(struct config_archive *a)
 {
-    for (size_t i = 0; i < a->count; i++) {
-        struct config_entry *e = &a->entries[i];
-        if (e->content.data != NULL) {
-            sodium_memzero(e->content.data, e->content.len);
-        }
-        text_close(&e->content);
-        free(e->path);
+    while (a->count > 0) {
+        config_archive_remove(a, a->count - 1);
     }
     free(a->entries);
     *a = (struct config_archive){.count = 0};

@@ -71,6 +71,8 @@ uint16_t config_mode_mask(enum config_kind kind);
 struct config_entry *config_archive_find(const struct config_archive *a, const char *path);
 /* Inserts an empty entry for a new path. The pointer is valid until the next insertion. */
 struct config_entry *config_archive_add(struct config_archive *a, const char *path);
+/* Wipes and removes one entry. */
+void config_archive_remove(struct config_archive *a, size_t position);
 /* Wipes and frees the entries. */
 void config_archive_close(struct config_archive *a);
 

@@ -3,7 +3,7 @@
  * First the given trees are read. Then each .ini file among them is searched for references: an option whose name
  * ends in -file, words-dir, and the files that a PostgreSQL URL names, also a URL that is itself in a file.
  * Symbolic links are followed, and their targets are saved under the name of the link, because that is the name
- * which a new host needs. */
+ * which a new host needs. A node's data and backups are left out (config_stored.c). */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/config/options.h"
+#include "server/start/data_dir.h"
 #include "tools/ctl/backup/config_host.h"
 #include "tools/ctl/core/services.h"
 
@@ -142,8 +143,14 @@ static bool add_one(struct config_collection *c, const char *path, const char *o
     if (known != NULL && known->kind != CONFIG_PARENT) {
         return false;
     }
-    if (stat(path, &status) != 0) {
-        report_failure(c, path, origin, strerror(errno));
+    int error = stat(path, &status) == 0 ? 0 : errno; /* a running service renames its files */
+    bool is_directory = error == 0 && S_ISDIR(status.st_mode);
+    if (is_directory ? has_suffix(path, "/" DATA_DIR_LOST_FOUND) : config_is_stored(path)) {
+        words_add(&c->stored, path);
+        return false;
+    }
+    if (error != 0) {
+        report_failure(c, path, origin, strerror(error));
         return false;
     }
     if (status.st_dev == c->skipped_device && status.st_ino == c->skipped_inode) {
@@ -161,7 +168,7 @@ static bool add_one(struct config_collection *c, const char *path, const char *o
     if (why != NULL) {
         report_failure(c, path, origin, why);
     }
-    return why == NULL && S_ISDIR(status.st_mode);
+    return why == NULL && is_directory;
 }
 
 /* Paths that wait for their turn. */
@@ -333,4 +340,6 @@ void config_collect(struct config_collection *c, const char *const *paths, size_
     }
     free((void *)files.items);
     add_pictures(c);
+    config_drop_stored(&c->archive, &c->stored);
+    words_close(&c->stored);
 }

@@ -6,6 +6,7 @@
 
 #include "tools/ctl/backup/config_archive.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/serve/environment_file.h"
 
 #define CONFIG_COLUMNS           "path, mode, owner, group, size, result"
 #define CONFIG_PASSPHRASE_SIZE   1024
@@ -21,10 +22,19 @@ struct config_collection {
     /* The export that is about to be replaced, which must not become a part of the new one. */
     dev_t skipped_device;
     ino_t skipped_inode;
+    struct words stored; /* data and backups that were not read; only config_collect uses it */
 };
 
 /* Adds these files and directory trees, and the files that the .ini files among them refer to. */
 void config_collect(struct config_collection *c, const char *const *paths, size_t count);
+
+/* ---- config_stored.c ---- */
+
+/* Whether a clean path has the name of a file of a node's data or of a backup. */
+bool config_is_stored(const char *path);
+/* Removes the entries of data and backups, with the directories that hold nothing else, and names them on standard error.
+ * skipped: further such paths, which have no entries, or NULL. */
+void config_drop_stored(struct config_archive *a, const struct words *skipped);
 
 /* ---- config_host.c ---- */
 

@@ -295,7 +295,10 @@ enum ctl_exit config_import(struct ctl *ctl)
     }
     struct config_archive archive = {.count = 0};
     enum ctl_exit rv = read_archive(ctl, &archive);
-    rv = rv == CTL_OK ? import_archive(ctl, root, &archive) : rv;
+    if (rv == CTL_OK) {
+        config_drop_stored(&archive, NULL); /* the exports of release 0.4.0 can contain them */
+        rv = import_archive(ctl, root, &archive);
+    }
     config_archive_close(&archive);
     (void)close(root);
     return rv;

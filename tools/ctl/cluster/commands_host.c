@@ -132,7 +132,7 @@ static const struct ctl_command rows[] = {
      "credentials, secrets, password files and certificates, with their modes and owners. The\n"
      "export is encrypted with a passphrase of at least 12 characters and has mode 0600. Run\n"
      "the command as root on every host, and again after each change. /etc/holdfast-checkout is\n"
-     "included if it exists.\n"
+     "included if it exists. A node's data and backups are left out, wherever they are.\n"
      "\n"
      "The output lists what was included. If a file cannot be read, the command names it and\n"
      "exits with status 1. An existing FILE is replaced only if it is an earlier export and the\n"
@@ -154,7 +154,7 @@ static const struct ctl_command rows[] = {
      "\n"
      "The command asks for confirmation only if it would replace a file with different content.\n"
      "It changes nothing if the passphrase is wrong, if FILE is damaged, or if a path leads\n"
-     "through a symbolic link.",
+     "through a symbolic link. It never writes a node's data or backups, even if FILE has them.",
      "holdfastctl config import host-1.config --dry-run\n"
      "holdfastctl config import host-1.config\n"
      "holdfastctl config import host-1.config --root /mnt --confirm replace\n",
