@@ -86,9 +86,9 @@ class Run:
 
     def ctl(self, *arguments: str) -> subprocess.CompletedProcess:
         environment = self.environment
-        if arguments[0] in ("context", "demo"):  # The variables would override the context, or the demo's own settings.
+        if arguments[0] in ("context", "demo", "recover"):  # The variables would override the context, or their own settings.
             environment = {k: v for k, v in environment.items() if not k.startswith("HOLDFAST_")}
-        return subprocess.run([programs.path(self.build, "holdfastctl"), *arguments], env=environment, text=True,
+        return subprocess.run([programs.path(self.build, "holdfastctl"), *arguments], env=environment, text=True, cwd=self.folder,
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=3 * PATIENCE_S, check=False)
 
     def wait(self, command: str, condition: Callable[[list], object]) -> None:
@@ -117,6 +117,13 @@ class Run:
         settings = cli_script.NODE.format(id=node, cluster=cluster, members=members, url=self.url, timeout=timeout)
         programs.write_private(path, self.fill(settings))
         self.spawn("holdfastd", "--config", str(path))
+
+    def install(self) -> None:
+        """Makes the configuration of node 1 an installation in $dir/lost, as `recover --dir` expects it."""
+        (self.folder / "lost").mkdir()
+        settings = (self.folder / "node1.ini").read_text().replace("election-timeout = 10s", "election-timeout = 100ms")
+        programs.write_private(self.folder / "lost/node.ini", settings)
+        programs.write_private(self.folder / "lost/ctl.ini", self.fill(cli_script.CTL.format(url=self.url)))
 
     def restart(self, node: str) -> None:
         """Restarts the node that was started last."""

@@ -42,6 +42,7 @@ VARYING = {
     **dict.fromkeys(("line enter", "line show", "line list"), "entry_id 9"),
     **dict.fromkeys(("order place", "order replace", "order extend", "order set", "order cancel", "order pay", "order refund",
                      "order exchange"), "6"),
+    "payment refunded": "5",
     "webhook add": "4",
     "webhook test": "id 4 5 6",
     "webhook rotate-secret": "2",
@@ -56,6 +57,7 @@ VARYING = {
     "cluster resume": "description command 6 7",
     "backup verify": "numbers",
     "backup restore": "3 5 6",
+    "recover": "cluster_id action 1 2",
     "setup": "action 2",
     "config export": "mode owner group 2 3 4",
     "config import": "path mode owner group 1 2 3 4",
@@ -89,6 +91,7 @@ FILES = {
     "known-keys": "anna support 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n",
     "stock.csv": "sku,title,received\nC,Cable,1\n",
     "count.csv": "sku,stock,committed\nlarge,20,1\nsmall,many,0\n",
+    "members.csv": "Name,Customer\nAnn,ann\n",
     "etc/ctl.ini": "[holdfastctl]\ntimeout = 5s\n",
     "wrong.ini": "[holdfastd]\nno-such-option = 1\n",
     "small.ini": "[holdfastd]\n" + SMALL,
@@ -106,6 +109,12 @@ shards = 2
 low-space = 0
 election-timeout = {timeout}
 """ + SMALL
+CTL = """[holdfastctl]
+endpoints = $node1
+cluster-key-file = $dir/ann.credential
+postgres-url = "{url}"
+postgres-servers-file = $dir/servers
+"""
 
 OPEN = "--opens 2020-01-01T00:00:00Z --closes 2120-01-01T00:00:00Z"
 FEDA2B08 = f"""
@@ -402,5 +411,36 @@ config import $dir/exported --root $dir/etc --passphrase-file $dir/root.key # ro
 config import $dir/exported --root $dir/etc --passphrase-file $dir/small.ini
 """
 
+# What 230a38fc added, on the same cluster, which is then recovered from the backup that lacks all this.
+ADDED_IN_230A38FC = f"""
+! start 1 10s $restored
+! ready
+sale put gifts --currency EUR --offer small=0 --offer large=2.50 --free-orders-wait {OPEN}
+sale get gifts
+order place gifts --user hal --line small
+eligibility grant members --file $dir/members.csv --column Customer
+
+order place shirts --user ida --line large=3 # =parcel
+order pay $parcel --idempotency-key payment-4
+order set $parcel --exchanges closed
+order refund $parcel --line large --amount 1.00 --restock
+payment refunded payment-4 --order $parcel --total 9.00 --currency EUR --as-of 2020-01-01T00:00:00Z --reason chargeback
+payment refunded payment-4 --order $parcel --total 0 --currency EUR
+payment refunded none --total 100 --currency EUR
+! settle
+order get $parcel
+sale get shirts
+
+! stop
+! install
+recover $dir/none --dir $dir/lost --yes
+recover $dir/continuous --dir $dir/lost --dry-run # rows=first
+recover $dir/continuous --dir $dir/lost --yes
+"""
+
 # Each script begins with the one before it, so one run of the last serves all recordings.
-SCRIPTS = {"feda2b08": FEDA2B08, "3e526ac3": FEDA2B08 + ADDED_IN_3E526AC3}
+SCRIPTS = {
+    "feda2b08": FEDA2B08,
+    "3e526ac3": FEDA2B08 + ADDED_IN_3E526AC3,
+    "230a38fc": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,
+}

@@ -1,6 +1,6 @@
 # What earlier versions wrote: README.md. All read every format* directory there is.
 golden_directories = ['format1-4bd068a', 'format1-6223a82', 'format2-6223a82', 'format3-911ef5e6', 'format4-a582f06b',
-                      'format5-e9a868d0', 'format5-3e526ac3', 'format6-28f4e0b6']
+                      'format5-e9a868d0', 'format5-3e526ac3', 'format6-28f4e0b6', 'format6-230a38fc']
 golden_paths = []
 decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
@@ -20,6 +20,7 @@ foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
+test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
 test('golden-data', find_program('python3'), args: [files('check.py'), meson.project_build_root(), golden_paths],
