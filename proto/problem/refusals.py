@@ -379,7 +379,7 @@ STATE = (
                     LINE, *UNPAID), result=14,
             cause="An order line asks for more units than are available, or the available units are due to people in the "
                   "waiting line. For a user's exchange, that includes the entries of other sales. Nothing was reserved.\n\n"
-                  "In [data format 5](../operations/upgrade.md#limitations-of-format-5), a sale with `line_hold_ms` also "
+                  "In [data format 5](compatibility.md#limitations-of-format-5), a sale with `line_hold_ms` also "
                   'refuses an entry, or an order with `"if_sold_out": "line"`, for more than the available and unpaid units '
                   "together, unless there are none. This refusal is not stored under the idempotency key.",
             solution="Order at most `available` units, or try again later, because the units of cancelled and expired orders "
@@ -527,7 +527,7 @@ STATE = (
                         ctl="holdfastctl cluster format")}, result=44,
             cause="The request changes the stock or `low_units` of a SKU that is made of parts. Or it enters a waiting line "
                   "or draw for a SKU that has several different parts, and the cluster has "
-                  "[data format 5](../operations/upgrade.md#limitations-of-format-5).",
+                  "[data format 5](compatibility.md#limitations-of-format-5).",
             solution="Change the stock of the parts. In data format 5, sell a SKU with several different parts without a "
                      "waiting line or draw."),
     Problem("LEASE_HELD", 409, "Another owner holds the lease",

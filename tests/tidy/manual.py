@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Checks what can go stale in the manual: paths, commands, flags, counts, dates in examples, exposed secrets, and lengths.
+"""Checks what can go stale in the manual: paths, commands, flags, counts, dates in examples, exposed secrets, format
+rules, and lengths.
 
 Usage: manual.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 """
@@ -29,6 +30,7 @@ COUNTS = {"planted bugs": "tests/planted/*/*.patch", "fuzz targets": "tests/fuzz
 FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['\"]?20\d\d-")
 # A redirection creates a file that every user can read, unless the umask was set.
 SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credential|tar|dump)\b)", re.IGNORECASE)
+FORMAT_RULE = re.compile(r'RULE\((\w+), +(\d+), "([^"]*)"')
 # Commands and the bars of tables count too. Generated pages do not.
 GUIDE_WORDS_MAX, MANUAL_WORDS_MAX = 1500, 85000
 
@@ -119,6 +121,16 @@ def exposed_secrets(lines: list[Line]) -> Iterator[str]:
             yield f"{place}: every user can read this file; pipe into install -m 600 /dev/stdin FILE"
 
 
+def format_rules(root: pathlib.Path) -> Iterator[str]:
+    """Each rule's former behaviour must be among the limitations of the format before it, in the words of the table."""
+    page = "docs/reference/compatibility.md"
+    sections = (root / page).read_text().replace("`", "").lower().split("\n### ")
+    for name, since, before in FORMAT_RULE.findall((root / "proto/format_rules.h").read_text()):
+        heading = f"limitations of format {int(since) - 1}"
+        if not any(section.startswith(heading) and before.lower() in section for section in sections):
+            yield f'{page}:1: the {heading} lack "{before}" ({name})'
+
+
 def lengths(root: pathlib.Path) -> Iterator[str]:
     texts = {page.relative_to(root): page.read_text() for page in sorted(root.glob("docs/**/*.md"))}
     words = {page: len(text.split()) for page, text in texts.items() if "<!-- Generated" not in text[:100]}
@@ -135,7 +147,7 @@ def main() -> int:
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
                 *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages), *lengths(root),
-                *printed_headings(root, files)]
+                *printed_headings(root, files), *format_rules(root)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
 

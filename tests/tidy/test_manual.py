@@ -8,6 +8,8 @@ import tempfile
 TREE = {
     "docs/reference/cli.md": "# holdfastctl\n`--timeout`\n### holdfastctl sku put\n`--title`\n### holdfastctl status\n",
     "docs/a.md": "# Disk full\n",
+    "docs/reference/compatibility.md": "# Formats\n### Limitations of format 6\n- A `pause` ends a hold.",
+    "proto/format_rules.h": 'RULE(PAUSE, 7, "a pause ends a hold")',
     "tests/fuzz/fuzz_a.c": "",
     ".gitignore": "dist/",
     "integrations/a/new.ts": "",
@@ -33,6 +35,8 @@ CASES = [
     ("README.md", "```sh\ntar -c . > ~/config.tar\n```", "every user can read"),
     ("README.md", "```sh\numask 077\n```\n```sh\nopenssl rand 8 >a.secret\n```", "every user can read"),
     ("README.md", "```sh\numask 077\nopenssl rand 8 >a.secret\n```", None),
+    ("proto/format_rules.h", 'RULE(GIFT, 7, "gifts are free")', 'format 6 lack "gifts are free"'),
+    ("proto/format_rules.h", 'RULE(PAUSE, 8, "a pause ends a hold")', "format 7 lack"),
     ("docs/guides/first-drop.md", "word " * 1500, None),
     ("docs/guides/first-drop.md", "word " * 1501, "1501 words"),
     ("docs/README.md", "word " * 85001, "written words"),

@@ -3,6 +3,7 @@
 ctl_case.py tells how."""
 import concurrent.futures
 import os
+import re
 import time
 import uuid
 
@@ -145,12 +146,19 @@ class Nodes(Case):
         e(OK, "member", "remove", "4", "--yes")
         self.assertEqual(CLUSTER.ctl_json("cluster", "format"), before)
         e(REFUSED, "sku", "import", "-", stdin="sku,received\na/b,1\n", says="need data format 2")
+        self.assertEqual([self.warned_formats(to) for to in (2, 4, 6)], [{2}, {2, 3}, {2, 3, 5, 6}])
         self.raise_without_a_majority(newest)
         raised = CLUSTER.ctl_json("cluster", "format", "raise", "--to", newest, "--confirm", newest)
         self.assertEqual((raised["format"], raised["raise_to"]), (newest, None))
         self.assertGreater(raised["raised_index"], 0)
         self.assertEqual(CLUSTER.ctl_json("cluster", "format", "raise", "--to", newest, "--yes"), raised)  # once
         self.assertEqual({n["format"] for n in CLUSTER.ctl_json("endpoint", "status")}, {newest})
+        self.assertEqual([self.warned_formats(to) for to in (newest, readable)], [set(), {readable} - {newest}])
+
+    def warned_formats(self, to):
+        """The formats whose warnings a raise prints before it asks for confirmation."""
+        done = CLUSTER.ctl("cluster", "format", "raise", "--to", to, status=USAGE, says="needs confirmation")
+        return {int(number) for number in re.findall(r"warning for format (\d+):", done.stderr)}
 
     def raise_without_a_majority(self, newest):
         """What is in the leader's log may be committed later: nobody shall believe that it was not raised."""

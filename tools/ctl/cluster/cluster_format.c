@@ -5,8 +5,8 @@
 
 #include "base/check.h"
 #include "proto/format.h"
+#include "proto/format_rules.h"
 #include "tools/ctl/core/ctl.h"
-#include "tools/ctl/import/sku_import.h"
 
 /* The members as the leader knows them. Returns the newest format that all of them read. */
 static uint32_t put_members(json_t *record, const Holdfast__NodeStatusResult *s)
@@ -68,17 +68,68 @@ static enum ctl_exit raise_format(struct ctl *ctl, uint32_t format)
     return cluster_change_setting(ctl, ASK(FORMAT_RAISE, &body), "the format was not raised");
 }
 
-/* Names what existing scripts and API keys do differently afterwards. A confirmation's text is not enough, because
- * --confirm skips it. */
-static void say_changes(uint64_t format)
+/* ---- the warnings of a raise ---- */
+
+#define WARNINGS_MAX 4
+
+/* By the format that is reached: what existing programs must expect, and what still follows the old rules. */
+static const char *const warnings[][WARNINGS_MAX] = {
+    [2] = {"an order that costs nothing is paid immediately",
+           "payments that format 1 rejected are missing from the list of payments to refund"},
+    [3] = {"in sales with open_to_all_at, only the shop can grant eligibility, unless you set "
+           "eligibility_granted_by to users"},
+    [5] = {"sku import assumes that a file's committed units may be unshipped orders of this "
+           "cluster. If the other system does not know these orders, add --column "
+           "unavailable=HEADING to your imports, or they can oversell",
+           "backend API keys can discount an order down to a total of 0, and the extras of payment "
+           "events count"},
+    [6] = {"your payment adapter must report every dispute with the reason chargeback, or a won "
+           "dispute can stay recorded as a refund",
+           "winning a dispute that was reported before the raise still removes the refunds that "
+           "you had recorded: record them again",
+           "an old checkout can still use a voucher that you removed before the raise",
+           "refunded orders become restockable, even if you have added their units by hand"},
+    [7] = {"without PostgreSQL, orders that left memory before the raise do not count against the "
+           "limits per user",
+           "stock that you added before the raise stays available to the buyers of closed sales",
+           "a pause that began before the raise keeps no hold",
+           "orders that were placed before the raise keep their exemption from strikes, and their "
+           "version"},
+};
+_Static_assert(ARRAY_COUNT(warnings) == FORMAT_NEWEST + 1, "one row for each format");
+
+static void warn_of_format(uint32_t format)
 {
-    if (format >= IMPORT_OVERLAP_FORMAT) {
-        ctl_say("from format 5 on, sku import assumes that a file's committed units may be "
-                "unshipped orders of this cluster. If the other system does not know these "
-                "orders, add --column unavailable=HEADING to your imports, or they can oversell");
-        ctl_say("from format 5 on, backend API keys can discount an order down to a total of 0, "
-                "and the extras of payment events count");
+#define RULE_BEFORE(name, since, before) [RULE_##name] = (before),
+    static const char *const corrected[] = {FORMAT_RULES(RULE_BEFORE)};
+#undef RULE_BEFORE
+    for (enum format_rule rule = 0; rule < ARRAY_COUNT(corrected); rule++) {
+        if (rule_format(rule) == format) {
+            ctl_say("format %u corrects this: %s", format, corrected[rule]);
+        }
     }
+    for (size_t i = 0; i < WARNINGS_MAX && warnings[format][i] != NULL; i++) {
+        ctl_say("warning for format %u: %s", format, warnings[format][i]);
+    }
+}
+
+/* A confirmation's text is not enough, because --confirm skips it. */
+static enum ctl_exit warn_of_crossed_formats(struct ctl *ctl, uint64_t to)
+{
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    uint32_t from = response->node_status->format;
+    ctl_free(response);
+    for (uint32_t format = from + 1; format <= to && format <= FORMAT_NEWEST; format++) {
+        warn_of_format(format);
+    }
+    if (from < to) {
+        ctl_say("all differences are in docs/reference/compatibility.md#older-data-formats");
+    }
+    return CTL_OK;
 }
 
 enum ctl_exit cluster_format(struct ctl *ctl)
@@ -97,8 +148,11 @@ enum ctl_exit cluster_format(struct ctl *ctl)
         ctl_hint("holdfastctl cluster format, which shows whether a newer format is available");
         return CTL_USAGE;
     }
-    say_changes(to->u64);
-    enum ctl_exit rv =
+    enum ctl_exit rv = warn_of_crossed_formats(ctl, to->u64);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    rv =
         ctl_confirm(ctl, ctl_text(ctl, "to"),
                     "releases that do not support format %" PRIu64
                     " will no longer start on this data; this cannot be undone%s",

@@ -60,7 +60,8 @@ static const struct ctl_command rows[] = {
      "With the action raise, the command activates the new format immediately. This cannot be\n"
      "undone: releases that do not support the format can no longer start on the cluster's\n"
      "data. The request is refused unless every member supports the format and PostgreSQL has\n"
-     "the required migrations (see 'migrate up').",
+     "the required migrations (see 'migrate up'). The command first prints the warnings of\n"
+     "each format that the raise crosses.",
      "holdfastctl cluster format\n",
      OPERANDS({"ACTION", CTL_CHOICE, NULL, "activate a newer format", .choices = "raise"}),
      OPTIONS({"to", CTL_U64, "FORMAT", "with raise: the format to activate",
