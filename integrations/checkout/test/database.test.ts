@@ -1,8 +1,9 @@
-// The service's database: that of an earlier release, and behind a connection pooler.
+// The service's database: those of earlier releases, and behind a connection pooler.
 import assert from "node:assert/strict"
 import { spawn } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { after, test } from "node:test"
+import { MIGRATIONS } from "../src/schema/index.js"
 import { reservePort, Shop, until } from "./support/index.js"
 import { assertOutcome } from "./support/purchases.js"
 
@@ -12,27 +13,30 @@ const shop = await Shop.start({ serve: false })
 after(() => shop.stop())
 const sale = await shop.createSale()
 
-test("the database of release 3e526ac3 is migrated with all its data, and its buyers keep their IDs", async () => {
-    await shop.query(readFileSync(new URL("../../test/database-3e526ac3.sql", import.meta.url), "utf8"))
-    // A migration may make a job run earlier.
-    const tables = await shop.query(`
-        SELECT format('SELECT row(%s)::text FROM checkout.%I ORDER BY 1', string_agg(column_name, ', '), table_name) AS read
-        FROM information_schema.columns WHERE table_schema = 'checkout' AND column_name NOT IN ('version', 'due_at')
-        GROUP BY table_name`)
-    const dump = () => Promise.all(tables.map(({ read }) => shop.query(String(read))))
-    const before = await dump(), buyers = await shop.query("SELECT email, user_id FROM checkout.buyers")
-    const planned = await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1")
-    assert.deepEqual(before.map(rows => rows.length > 0), Array(6).fill(true))
+for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12]] as const) {
+    test(`the database of release ${release} is migrated with all its data, and its buyers keep their IDs`, async () => {
+        await shop.query("DROP SCHEMA IF EXISTS checkout CASCADE")
+        await shop.query(readFileSync(new URL(`../../test/database-${release}.sql`, import.meta.url), "utf8"))
+        // A migration may make a job run earlier.
+        const tables = await shop.query(`
+            SELECT format('SELECT row(%s)::text FROM checkout.%I ORDER BY 1', string_agg(column_name, ', '), table_name) AS read
+            FROM information_schema.columns WHERE table_schema = 'checkout' AND column_name NOT IN ('version', 'due_at')
+            GROUP BY table_name`)
+        const dump = () => Promise.all(tables.map(({ read }) => shop.query(String(read))))
+        const before = await dump(), buyers = await shop.query("SELECT email, user_id FROM checkout.buyers")
+        const planned = await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1")
+        assert.deepEqual(before.map(rows => rows.length > 0), Array(relations).fill(true))
 
-    const shown = await shop.service.run("show", "ada@mail.example")
-    assert.match(shown.stdout, /Heidestraße 17/, shown.stderr)
-    assert.deepEqual(await shop.query("SELECT version > 1 AS migrated FROM checkout.installation"), [{ migrated: true }])
-    assert.deepEqual(await dump(), before)
-    assert.deepEqual(await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1"), planned)
-    await shop.service.start()
-    for (const { email, user_id } of buyers) assert.equal((await shop.signIn(sale, String(email))).userId, user_id)
-    await shop.service.kill()
-})
+        const shown = await shop.service.run("show", "ada@mail.example")
+        assert.match(shown.stdout, /Heidestraße 17/, shown.stderr)
+        assert.deepEqual(await shop.query("SELECT version FROM checkout.installation"), [{ version: MIGRATIONS.length }])
+        assert.deepEqual(await dump(), before)
+        assert.deepEqual(await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1"), planned)
+        await shop.service.start()
+        for (const { email, user_id } of buyers) assert.equal((await shop.signIn(sale, String(email))).userId, user_id)
+        await shop.service.kill()
+    })
+}
 
 test("a purchase works through PgBouncer with session pooling", async t => {
     const pooled = await shop.sibling({ serve: false }), port = await reservePort()
