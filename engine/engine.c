@@ -48,6 +48,7 @@
 #include "engine/sales/sale_page.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
+#include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
 #include "engine/state/layout.h"
 #include "engine/turns/turns_run.h"
@@ -250,6 +251,8 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
         return limits_raise(e, c, r);
     case COMMAND_ORDER_RECALL:
         return order_recall(e, c, r);
+    case COMMAND_USER_RECALL:
+        return user_recall(e, c, r);
     case COMMAND_DATABASE_SET:
         return database_set(e, c, r);
     case COMMAND_ORDERS_PRUNE:

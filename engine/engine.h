@@ -62,7 +62,7 @@ struct engine_memory engine_index_memory(const struct engine *e);
 /* Where the next records will be put: out[i] is the first `size` bytes of the i-th table or queue
  * behind what it has ever used, fewer at its end, none when it is full. All of size 0 before
  * COMMAND_INIT. */
-#define ENGINE_AHEAD_COUNT 66
+#define ENGINE_AHEAD_COUNT 82
 void engine_memory_ahead(const struct engine *e, size_t size,
                          struct engine_memory out[ENGINE_AHEAD_COUNT]);
 

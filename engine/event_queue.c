@@ -182,7 +182,8 @@ struct event *event_add_order(struct engine *e, enum event_kind kind, uint32_t s
     v->status = o->status;
     v->version = o->version;
     v->marks |= (o->marks & ORDER_REHEARSED) != 0 ? EVENT_REHEARSED : 0;
-    if (kind != EVENT_ORDER_PLACED && order_more_at(e, slot)->version_high != 0) {
+    bool is_new = kind == EVENT_ORDER_PLACED && (o->marks & ORDER_HAS_DETAILS) == 0;
+    if (!is_new && order_more_at(e, slot)->version_high != 0) {
         event_more_edit(e, event_slot(e, o->last_event))->version_high =
             order_more_at(e, slot)->version_high;
     }

@@ -8,6 +8,7 @@
 #include "engine/orders/order_extras.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
+#include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
 
 uint32_t order_find(const struct engine *e, uint64_t id)
@@ -84,6 +85,14 @@ uint32_t order_first_sku(const struct engine *e, const struct order *o)
 uint64_t order_version(const struct engine *e, uint32_t slot)
 {
     return (uint64_t)order_more_at(e, slot)->version_high << 8 | order_at(e, slot)->version;
+}
+
+void order_set_version(struct engine *e, uint32_t slot, uint64_t version)
+{
+    order_edit(e, slot)->version = (uint8_t)version;
+    if (version > UINT8_MAX) {
+        order_more_edit(e, slot)->version_high = (uint32_t)(version >> 8);
+    }
 }
 
 void order_count_change(struct engine *e, uint32_t slot)
@@ -166,12 +175,16 @@ void order_uncount(struct engine *e, uint32_t slot)
     m->orders--;
 }
 
-/* A paid order leaves: its units stay sold. order_recall.c undoes it. */
+/* A paid order leaves: its units stay sold, and become a part of its user's past. order_recall.c undoes it. */
 static void retire_paid(struct engine *e, uint32_t slot)
 {
     struct order_line lines[ORDER_LINES_MAX];
-    for (uint32_t i = 0, count = order_lines_left(e, slot, lines); i < count; i++) {
+    uint32_t count = order_lines_left(e, slot, lines);
+    for (uint32_t i = 0; i < count; i++) {
         stock_retire(e, lines[i].sku, lines[i].quantity);
+    }
+    if (!order_was_exchanged(e, slot)) {
+        user_past_add_order(e, order_at(e, slot)->member, lines_units(lines, count));
     }
     order_uncount(e, slot);
 }

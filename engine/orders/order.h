@@ -20,8 +20,10 @@ uint32_t lines_units(const struct order_line *lines, uint32_t count);
 uint32_t order_units(const struct engine *e, const struct order *o);
 /* As its newest order; returns it, to be written. */
 struct member *order_link_to_member(struct engine *e, uint32_t slot, uint32_t member);
-/* How often it has changed; counts from 1. */
+/* Grows with each change. It counts from 1, or from the version of the unpaid order that it replaces. */
 uint64_t order_version(const struct engine *e, uint32_t slot);
+/* Of a new record. */
+void order_set_version(struct engine *e, uint32_t slot, uint64_t version);
 void order_count_change(struct engine *e, uint32_t slot);
 /* As order_lines, without the units that were refunded: a line may have none left. */
 uint32_t order_lines_left(const struct engine *e, uint32_t slot,

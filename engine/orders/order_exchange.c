@@ -10,16 +10,7 @@
  * Money never moves: the first order keeps the payment. It names the order that holds the units now (replaced_by), and each
  * later order names it (paid_with). So a refund or a chargeback needs two orders, however many exchanges there were.
  *
- * The sale's phase and eligibility are not checked, for the units were sold before.
- *
- * A waived difference is an extra, so that a later refund cannot return it as money. If some
- * order lines stay, format 6 lowers the prices of the new ones instead, so that refunding one
- * that stays returns what it cost.
- *
- * Units of equal price today are exchanged evenly, so that a size can be swapped after a price
- * change. Since format 6, a buyer's own exchange for units that cost more than was paid must
- * replace one SKU with one other and yield no more parts, because cheap SKUs could hide a gain.
- * A buyer also takes no unit that an entry waits for in any sale.
+ * The sale's phase and eligibility are not checked, for the units were sold before. exchange_price.c compares the prices.
  *
  * A sale's orders_placed and orders_paid count the new order too, as its rows do. An order that
  * has a successor cannot be closed to exchanges, so a shop that closes before it ships never
@@ -28,6 +19,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/demand.h"
+#include "engine/orders/exchange_price.h"
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
@@ -39,9 +31,7 @@
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
 #include "engine/orders/refund_plan.h"
-#include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
-#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
@@ -50,21 +40,6 @@
 
 #define REASON                                                                                     \
     STR_LITERAL("exchange") /* of the refund and the ledger entries that an exchange makes */
-
-struct exchange {
-    const struct command *command;
-    bool by_buyer, paid, handed_over;
-    uint32_t old, money; /* slots: the order that is exchanged, and the one that has the payment */
-    uint64_t user_hash;  /* of a hand-over */
-    int64_t held_price;  /* of the units that the old order holds */
-    int64_t waived;      /* the difference that the shop does not collect */
-    int64_t profit;      /* what a buyer would get beyond the payment, other than by a swap */
-    bool even;           /* the new units take over the price of the old ones */
-    bool keeps_units;    /* an order line stays */
-    struct order_request q;               /* the new order */
-    struct demand gone;                   /* without restocking: what leaves the stock */
-    uint32_t gone_units[ORDER_LINES_MAX]; /* the same, for each order line of the old order */
-};
 
 static enum result refuse_exchange(const struct engine *e, uint32_t slot, uint32_t why,
                                    struct reply *r)
@@ -128,23 +103,12 @@ static enum result find_orders(struct engine *e, struct exchange *x, struct repl
     return refusal;
 }
 
-/* The order line of this SKU that the old order holds; NULL: none. */
-static const struct order_line *held_line(const struct order_request *q, uint32_t sku)
-{
-    for (uint32_t i = 0; i < q->held_count; i++) {
-        if (q->held[i].sku == sku && q->held[i].quantity > 0) {
-            return &q->held[i];
-        }
-    }
-    return NULL;
-}
-
 /* A SKU that the order holds keeps its price and needs no offer, unless more of it is wanted. If the sale has changed its
  * currency since, it offers nothing for this order. */
 static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
                             uint32_t quantity, uint32_t mention, struct reply *r)
 {
-    const struct order_line *held = sku != 0 ? held_line(q, sku) : NULL;
+    const struct order_line *held = sku != 0 ? exchange_held_line(q, sku) : NULL;
     const struct offer *offer = sku != 0 ? sale_offer(e, q->sale, sku) : NULL;
     bool has_them = held != NULL && quantity <= held->quantity;
     if (!has_them && (offer == NULL || !order_has_sale_currency(e, q->replaced))) {
@@ -186,118 +150,10 @@ static bool has_same_units(const struct order_request *q)
 {
     bool same = q->units == q->held_units;
     for (uint32_t i = 0; same && i < q->count; i++) {
-        const struct order_line *held = held_line(q, q->line[i].sku);
+        const struct order_line *held = exchange_held_line(q, q->line[i].sku);
         same = held != NULL && held->quantity == q->line[i].quantity;
     }
     return same;
-}
-
-/* Since format 6, an order line that does not grow stays out of the comparison of prices, and keeps its own. */
-static uint32_t units_staying(const struct engine *e, const struct order_request *q, uint32_t sku)
-{
-    const struct order_line *held = format_in_force(e, 6) ? held_line(q, sku) : NULL;
-    for (uint32_t i = 0; held != NULL && i < q->count; i++) {
-        if (q->line[i].sku == sku && q->line[i].quantity <= held->quantity) {
-            return q->line[i].quantity;
-        }
-    }
-    return 0;
-}
-
-/* The units of one of the two orders that do not stay. */
-struct side {
-    uint32_t units;
-    int64_t price;
-    int64_t price_today; /* at the sale's present prices */
-    bool is_on_offer;
-};
-
-static struct side sum_side(const struct engine *e, const struct order_request *q,
-                            const struct order_line *lines, uint32_t count)
-{
-    struct side side = {.is_on_offer = true};
-    for (const struct order_line *l = lines; l < lines + count; l++) {
-        const struct offer *offer = sale_offer(e, q->sale, l->sku);
-        uint32_t units = l->quantity - units_staying(e, q, l->sku);
-        side.units += units;
-        side.price += l->unit_price * (int64_t)units;
-        side.price_today += offer != NULL ? offer->unit_price * (int64_t)units : 0;
-        side.is_on_offer = side.is_on_offer && (offer != NULL || units == 0);
-    }
-    return side;
-}
-
-/* What one order has more of than the other. It counts parts, so that a pack of three is three units. */
-struct surplus {
-    uint32_t skus;
-    int64_t parts, of_one_part;
-};
-
-static struct surplus find_surplus(const struct engine *e, const struct order_line *lines,
-                                   uint32_t count, const struct order_line *others,
-                                   uint32_t others_count)
-{
-    struct surplus s = {0};
-    for (const struct order_line *l = lines; l < lines + count; l++) {
-        int64_t units = l->quantity;
-        for (uint32_t i = 0; i < others_count; i++) {
-            units -= others[i].sku == l->sku ? others[i].quantity : 0;
-        }
-        s.skus += units > 0 ? 1 : 0;
-        for (uint32_t i = 0; units > 0 && i < sku_parts_count(e, l->sku); i++) {
-            int64_t parts = units * sku_part(e, l->sku, i).quantity;
-            s.parts += parts;
-            s.of_one_part = parts > s.of_one_part ? parts : s.of_one_part;
-        }
-    }
-    return s;
-}
-
-/* One SKU replaces one other, and nothing is gained. With more SKUs, cheap ones could hide a gain, or prices could be shifted
- * to the order line that is refunded later. */
-static bool is_swap(const struct engine *e, const struct order_request *q)
-{
-    struct surplus given = find_surplus(e, q->held, q->held_count, q->line, q->count);
-    struct surplus taken = find_surplus(e, q->line, q->count, q->held, q->held_count);
-    return given.skus == 1 && taken.skus == 1 && taken.parts <= given.parts &&
-           taken.of_one_part <= given.of_one_part;
-}
-
-/* In an even exchange the new units take over the price of the old ones, in proportion to their own. */
-static void take_over_prices(const struct engine *e, struct order_request *q, struct side given,
-                             struct side taken)
-{
-    __extension__ typedef __int128 wide;
-    q->amount = 0;
-    for (struct order_line *l = q->line; l < q->line + q->count; l++) {
-        if (units_staying(e, q, l->sku) == 0) {
-            wide price =
-                (wide)sale_offer(e, q->sale, l->sku)->unit_price * given.price / taken.price_today;
-            l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
-        }
-        q->amount += l->unit_price * (int64_t)l->quantity;
-    }
-}
-
-/* A buyer must not turn a rise in price or a waiver into more units. An order's waived difference lowers the refund of all its order lines
- * alike, so beside one that stays, a waiver lowers the prices of the new ones instead. */
-static void compare_prices(const struct engine *e, struct exchange *x)
-{
-    struct order_request *q = &x->q;
-    const struct side given = sum_side(e, q, q->held, q->held_count);
-    const struct side taken = sum_side(e, q, q->line, q->count);
-    bool costs_the_same = taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
-                          taken.price_today == given.price_today;
-    int64_t unpaid = taken.price_today - order_credit_for(e, x->old, given.price);
-    bool profits = format_in_force(e, 6) && x->by_buyer && unpaid > 0 && !is_swap(e, q);
-    x->profit = profits ? unpaid : 0;
-    bool is_waived = x->command->order_exchange.waive_difference && taken.price > given.price;
-    x->keeps_units = taken.units < q->units;
-    x->even = x->paid && ((costs_the_same && !profits) || (is_waived && x->keeps_units));
-    if (x->even && taken.price_today > 0 && taken.price != given.price) {
-        take_over_prices(e, q, given, taken);
-    }
-    x->waived = x->paid && is_waived && !costs_the_same ? taken.price - given.price : 0;
 }
 
 /* Without restocking, only the units of SKUs that both orders have serve the new one. A kit that is gone has taken its parts. */
@@ -325,7 +181,6 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     order_request_begin_instead(e, x->old, q);
     q->rest_of = x->old;
     q->keeps_deadline = true;
-    q->yields_to_entries = x->by_buyer && format_in_force(e, 6);
     if (q->held_units == 0) {
         return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
     }
@@ -341,7 +196,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     if (!x->handed_over && has_same_units(q)) {
         return refuse_exchange(e, x->old, EXCHANGE_NO_CHANGE, r);
     }
-    compare_prices(e, x);
+    exchange_compare_prices(e, x);
     if (x->paid && !x->command->order_exchange.restock) {
         set_gone_aside(e, x);
     }
@@ -349,6 +204,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
         return RESULT_OK;
     }
     x->user_hash = hash_str(&e->secret, user);
+    q->recipient = user;
     q->user = user_find(e, user, x->user_hash);
     q->member = q->user != 0 ? member_find(e, q->sale, q->user) : 0;
     q->held_orders = q->held_units = 0; /* they count for the other user */
@@ -358,33 +214,33 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     return RESULT_OK;
 }
 
-/* A user who gets no more than before is not refused by limits that were lowered since. */
-static enum result check_user(const struct engine *e, const struct exchange *x, struct reply *r)
+static enum way find_way(const struct exchange *x)
 {
-    const struct order_request *q = &x->q;
-    enum result refusal =
-        x->by_buyer || x->handed_over ? order_request_check_denial(e, q, r) : RESULT_OK;
-    if (refusal != RESULT_OK || (refusal = order_request_check_quantities(q, r)) != RESULT_OK) {
-        return refusal;
+    bool adds_units = x->q.units > x->q.held_units;
+    if (x->handed_over) {
+        return WAY_HAND_OVER;
     }
-    return q->units > q->held_units ? order_request_check_limits(e, q, r)
-           : x->by_buyer            ? order_request_check_tries(e, q, r)
-                                    : RESULT_OK;
+    if (x->by_buyer) {
+        return adds_units ? WAY_BUYER_ADDS : WAY_BUYER_SWAPS;
+    }
+    return adds_units ? WAY_STAFF_ADD : WAY_STAFF_SWAP;
 }
 
-static enum result check_price(const struct engine *e, const struct exchange *x, struct reply *r)
+static enum result check_units(struct engine *e, struct exchange *x, struct reply *r)
 {
-    int64_t difference = x->even ? 0 : x->q.amount - x->held_price;
-    difference = x->profit > 0 ? x->profit : difference;
-    bool refused = x->by_buyer
-                       ? difference != 0
-                       : x->paid && difference > 0 && !x->command->order_exchange.waive_difference;
-    if (!refused) {
-        return RESULT_OK;
+    struct order_request *q = &x->q;
+    /* Free units come with no payment and no confirmation by the shop, so only an open sale that needs neither gives them. */
+    if (x->by_buyer && x->adds_gifts && rule_in_force(e, RULE_EXCHANGE_ADDS_NO_GIFTS) &&
+        (!gate_is_open(e, q) || sale_settings_at(e, q->sale)->free_orders_wait != 0)) {
+        r->detail = EXCHANGE_ADDS_GIFTS;
+        return RESULT_EXCHANGE_NOT_ALLOWED;
     }
-    r->amount = difference;
-    memcpy(r->currency, order_at(e, x->old)->currency, sizeof r->currency);
-    return RESULT_PRICE_DIFFERS;
+    q->way = find_way(x);
+    enum result result = gate_check(e, q, r);
+    if (result == RESULT_ARCHIVED) {
+        r->order = x->command->order_exchange.order;
+    }
+    return result;
 }
 
 /* Units that both orders have stay sold, so nobody else can take them in between. */
@@ -402,13 +258,13 @@ static void move_units(struct engine *e, const struct exchange *x)
     }
     for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
         if (i->wanted > i->held) {
-            stock_sell(e, i->sku, i->wanted - i->held);
+            stock_sell(e, x->q.sale, i->sku, i->wanted - i->held);
         } else if (i->wanted < i->held) {
-            stock_restock(e, i->sku, i->held - i->wanted);
+            stock_restock(e, x->q.sale, i->sku, i->held - i->wanted);
         }
     }
     for (uint32_t i = 0; i < x->gone.count; i++) {
-        order_return_units(e, x->gone.item[i].sku, x->gone.item[i].held, false, entry);
+        order_consume_units(e, x->gone.item[i].sku, x->gone.item[i].held, entry);
     }
 }
 
@@ -470,8 +326,9 @@ static void exchange_paid(struct engine *e, struct exchange *x, struct reply *r)
     r->created_ms = o->created_ms;
     r->pay_by_ms = o->pay_by_ms;
     r->token = order_at(e, x->money)->id;
-    r->refunded_amount = order_refund_money(
-        e, x->money, x->even ? 0 : order_paid_for(e, x->money, surplus), x->command->scope, REASON);
+    int64_t refund = x->even ? 0 : order_paid_for(e, x->money, surplus) - x->refunded;
+    r->refunded_amount =
+        order_refund_money(e, x->money, refund > 0 ? refund : 0, x->command->scope, REASON);
 }
 
 enum result order_exchange(struct engine *e, const struct command *c, struct reply *r)
@@ -483,9 +340,8 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
     enum result refusal;
     if ((refusal = find_orders(e, &x, r)) != RESULT_OK ||
         (refusal = make_request(e, &x, r)) != RESULT_OK ||
-        (refusal = check_user(e, &x, r)) != RESULT_OK ||
-        (refusal = order_request_check_stock(e, &x.q, r)) != RESULT_OK ||
-        (refusal = check_price(e, &x, r)) != RESULT_OK ||
+        (refusal = check_units(e, &x, r)) != RESULT_OK ||
+        (refusal = exchange_check_price(e, &x, r)) != RESULT_OK ||
         (refusal = order_request_check_room(e, &x.q, r)) != RESULT_OK) {
         return refusal;
     }

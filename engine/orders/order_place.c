@@ -1,15 +1,13 @@
 /* Placing an order: all lines or nothing.
  *
- * Happy path: resolve the sale and the lines (the same SKU twice is summed) → the ladder of checks,
+ * Happy path: resolve the sale and the lines (the same SKU twice is summed) → the gate (gate.c), price and room,
  * in the order of enum result → must succeed: units reserved, order written, event queued, deadline
  * set.
  *
  * The key of a placed order is kept in the order itself; that of a refusal by idempotency.c.
  *
  * amount_max is checked here, because only the engine knows the current price. It is a maximum,
- * so that a price reduction does not fail the order. A refusal names the buyer's unpaid order,
- * because a buyer who lost a response and retried with a new key would otherwise hold units
- * without knowing it.
+ * so that a price reduction does not fail the order.
  *
  * An order that costs nothing is paid immediately, unless its sale has free_orders_wait. Since
  * format 3, older clients can still confirm it with a payment of 0, or cancel it before its
@@ -17,28 +15,18 @@
 #include "engine/orders/order_place.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_texts.h"
-#include "engine/sales/denial.h"
-#include "engine/sales/eligibility.h"
 #include "engine/sales/line.h"
-#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
-#include "engine/turns/turns.h"
 #include "proto/record/order_id.h"
-
-#define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
-
-/* Who may have a few orders, but gave up one after the other: each stays in memory until a day after the
- * sale, and a program could fill it. */
-#define ORDERS_TRIED_MAX 128
-#define FEW_ORDERS       (ORDERS_TRIED_MAX / 4)
 
 enum result order_request_line(struct engine *e, const struct command_line *l, uint32_t i,
                                uint32_t sku, struct order_request *q, struct reply *r)
@@ -79,7 +67,8 @@ void order_request_begin(struct order_request *q)
     }
     q->price = (struct command_price){false, 0};
     q->replaced = q->rest_of = q->held_count = q->held_orders = q->held_units = 0;
-    q->from_line = q->keeps_deadline = q->yields_to_entries = false;
+    q->way = WAY_ORDER;
+    q->keeps_deadline = false;
     q->key = (struct hash128){0};
     q->fingerprint = 0;
 }
@@ -112,224 +101,6 @@ static enum result resolve(struct engine *e, const struct intent *in, struct ord
     return RESULT_OK;
 }
 
-/* Whether this sale sells to this user now. */
-static enum result check_sale(const struct engine *e, const struct order_request *q,
-                              struct reply *r)
-{
-    const struct sale *s = sale_at(e, q->sale);
-    enum result running = sale_check_running(e, s, r);
-    if (running != RESULT_OK) {
-        return running;
-    }
-    if (e->root->time_ms < s->opens_ms) {
-        r->sale_phase = (uint8_t)sale_phase_at(s, e->root->time_ms);
-        r->opens_ms = s->opens_ms;
-        return RESULT_SALE_NOT_OPEN;
-    }
-    if (draw_is_pending(e, q->sale)) {
-        r->opens_ms = sale_line_at(e, q->sale)->draws_ms;
-        return RESULT_NOT_DRAWN;
-    }
-    return RESULT_OK;
-}
-
-/* Names the order that this user has still to pay in this sale, if there is one: whoever lost the
- * answer to it, and asks again under another key, needs nothing else. It is among the newest. */
-static void name_unpaid(const struct engine *e, const struct order_request *q, struct reply *r)
-{
-    uint32_t slot =
-        format_in_force(e, 2) && q->member != 0 ? member_at(e, q->member)->newest_order : 0;
-    for (int i = 0; i < UNPAID_LOOKED_AT_MAX && slot != 0; i++, slot = order_at(e, slot)->older) {
-        const struct order *o = order_at(e, slot);
-        if (o->status == ORDER_PENDING_PAYMENT && o->due_ms > e->root->time_ms &&
-            slot != q->replaced) {
-            r->order = o->id;
-            r->pay_by_ms = o->due_ms;
-            return;
-        }
-    }
-}
-
-/* Since format 2 the refusal says which limit it is, and how much of it is left. */
-static enum result refuse_limit(const struct engine *e, const struct order_request *q,
-                                enum user_limit kind, uint32_t limit, uint32_t left,
-                                struct reply *r)
-{
-    r->detail = limit;
-    if (format_in_force(e, 2)) {
-        r->line = kind;
-        r->amount = left;
-    }
-    name_unpaid(e, q, r);
-    return RESULT_ORDER_LIMIT_REACHED;
-}
-
-static const struct member *member_of(const struct engine *e, const struct order_request *q)
-{
-    static const struct member nobody;
-    return q->member != 0 ? member_at(e, q->member) : &nobody;
-}
-
-enum result order_request_check_tries(const struct engine *e, const struct order_request *q,
-                                      struct reply *r)
-{
-    uint32_t count = 0;
-    if (format_in_force(e, 2) && sale_at(e, q->sale)->orders_per_user_max <= FEW_ORDERS) {
-        for (uint32_t o = member_of(e, q)->newest_order; o != 0 && count < ORDERS_TRIED_MAX;
-             o = order_at(e, o)->older) {
-            count++;
-        }
-    }
-    return count == ORDERS_TRIED_MAX ? refuse_limit(e, q, USER_LIMIT_TRIES, ORDERS_TRIED_MAX, 0, r)
-                                     : RESULT_OK;
-}
-
-enum result order_request_check_denial(const struct engine *e, const struct order_request *q,
-                                       struct reply *r)
-{
-    if (q->user != 0 && user_denied(e, user_at(e, q->user))) {
-        r->expires_ms = user_at(e, q->user)->denied_until_ms;
-        return RESULT_DENYLISTED;
-    }
-    return RESULT_OK;
-}
-
-enum result order_request_check_quantities(const struct order_request *q, struct reply *r)
-{
-    for (uint32_t i = 0; i < q->count; i++) {
-        if (q->line[i].quantity > q->units_max[i]) {
-            r->detail = q->units_max[i];
-            r->line = q->mention[i];
-            return RESULT_QUANTITY_LIMIT;
-        }
-    }
-    return RESULT_OK;
-}
-
-enum result order_request_check_limits(const struct engine *e, const struct order_request *q,
-                                       struct reply *r)
-{
-    const struct sale *s = sale_at(e, q->sale);
-    const struct member *m = member_of(e, q);
-    uint32_t orders = m->orders - q->held_orders, units = m->units - q->held_units;
-    if (orders >= s->orders_per_user_max) {
-        return refuse_limit(e, q, USER_LIMIT_ORDERS, s->orders_per_user_max, 0, r);
-    }
-    if (order_request_check_tries(e, q, r) != RESULT_OK) {
-        return RESULT_ORDER_LIMIT_REACHED;
-    }
-    uint32_t units_max = s->units_per_user_max != 0 ? s->units_per_user_max : UINT32_MAX;
-    if (q->units > units_max || units > units_max - q->units) {
-        return refuse_limit(e, q, USER_LIMIT_UNITS, units_max,
-                            units < units_max ? units_max - units : 0, r);
-    }
-    return RESULT_OK;
-}
-
-enum result order_request_check_user(const struct engine *e, const struct order_request *q,
-                                     struct reply *r)
-{
-    enum result refusal;
-    if ((refusal = order_request_check_denial(e, q, r)) != RESULT_OK ||
-        (refusal = order_request_check_quantities(q, r)) != RESULT_OK) {
-        return refusal;
-    }
-    bool in_time = q->replaced != 0 || eligibility_in_time(e, q->member); /* else it was used */
-    if (sale_needs_right(e, q->sale) &&
-        ((member_of(e, q)->flags & MEMBER_GRANTED) == 0 || !in_time)) {
-        r->detail = sale_granted_by(e, q->sale);
-        return RESULT_NOT_ELIGIBLE;
-    }
-    return order_request_check_limits(e, q, r);
-}
-
-void order_request_demand(const struct engine *e, const struct order_request *q, struct demand *out)
-{
-    out->count = 0;
-    for (uint32_t i = 0; i < q->count; i++) {
-        demand_want(e, out, q->line[i], q->allowance[i]);
-    }
-    for (uint32_t i = 0; i < q->held_count; i++) {
-        demand_hold(e, out, q->held[i]);
-    }
-}
-
-/* The units of a part that this order can take. */
-static inline int64_t units_free(const struct engine *e, const struct order_request *q,
-                                 uint32_t part, uint32_t allowance)
-{
-    int64_t free = sku_at(e, part)->available + allowance;
-    if (free <= 0) {
-        return 0;
-    }
-    if (sku_at(e, part)->waited != 0 && !q->from_line) {
-        free = turns_leave(e, part, free);
-    }
-    int64_t awaited = q->yields_to_entries ? turn_units_awaited(e, part) : 0;
-    if (awaited > 0) {
-        /* The entries' offers may have no oversell allowance. */
-        int64_t spare = sku_at(e, part)->available - awaited;
-        free = spare < free ? spare : free;
-    }
-    return free > 0 ? free : 0;
-}
-
-/* The units that the replaced order holds are free for this one, also if they are missing, for then it is no worse than
- * before. */
-static bool is_short(const struct engine *e, const struct order_request *q,
-                     const struct demand_item *item)
-{
-    return item->wanted > item->held &&
-           item->wanted - item->held > units_free(e, q, item->sku, item->allowance);
-}
-
-/* How many units of an order line's SKU can still be ordered, if nothing else is. */
-static int64_t units_to_order(const struct engine *e, const struct order_request *q,
-                              struct demand *d, uint32_t line)
-{
-    int64_t units = INT64_MAX;
-    for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
-        struct stock_part p = sku_part(e, q->line[line].sku, i);
-        int64_t free = units_free(e, q, p.sku, part_allowance(p, q->allowance[line]));
-        int64_t made = part_makes(p, free + demand_item(d, p.sku)->held);
-        units = made < units ? made : units;
-    }
-    return units;
-}
-
-static enum result refuse_sold_out(struct engine *e, const struct order_request *q,
-                                   struct demand *d, uint32_t line, struct reply *r)
-{
-    e->about.sku = q->line[line].sku;
-    r->line = q->mention[line];
-    r->flags |= sale_more_at(e, q->sale)->figures_hidden != 0 ? REPLY_AVAILABLE_HIDDEN : 0;
-    if (format_in_force(e, 2)) { /* format 1 tells the witness */
-        r->available = units_to_order(e, q, d, line);
-        name_unpaid(e, q, r);
-    }
-    return RESULT_SOLD_OUT;
-}
-
-enum result order_request_check_stock(struct engine *e, const struct order_request *q,
-                                      struct reply *r)
-{
-    /* The order of a rush needs no sums. */
-    const struct demand_item only = {q->line[0].sku, q->allowance[0], q->line[0].quantity, 0};
-    if (q->count == 1 && !sku_has_parts(e, only.sku) && !is_short(e, q, &only)) {
-        return RESULT_OK;
-    }
-    struct demand d;
-    order_request_demand(e, q, &d);
-    for (uint32_t line = 0; line < q->count; line++) {
-        for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
-            if (is_short(e, q, demand_item(&d, sku_part(e, q->line[line].sku, i).sku))) {
-                return refuse_sold_out(e, q, &d, line, r);
-            }
-        }
-    }
-    return RESULT_OK;
-}
-
 static enum result check_price(const struct engine *e, const struct order_request *q,
                                struct reply *r)
 {
@@ -356,9 +127,7 @@ enum result order_request_check_room(const struct engine *e, const struct order_
 enum result order_request_check(struct engine *e, const struct order_request *q, struct reply *r)
 {
     enum result refusal;
-    if ((refusal = check_sale(e, q, r)) != RESULT_OK ||
-        (refusal = order_request_check_user(e, q, r)) != RESULT_OK ||
-        (refusal = order_request_check_stock(e, q, r)) != RESULT_OK ||
+    if ((refusal = gate_check(e, q, r)) != RESULT_OK ||
         (refusal = check_price(e, q, r)) != RESULT_OK) {
         return refusal;
     }
@@ -385,7 +154,7 @@ static void write_order(struct engine *e, const struct order_request *q, uint32_
     uint8_t marks = sale_more_at(e, q->sale)->rehearsal != 0 ? ORDER_REHEARSED : 0;
     bool was_from_line =
         q->replaced != 0 && (order_at(e, q->replaced)->marks & ORDER_FROM_LINE) != 0;
-    if (q->from_line || was_from_line) {
+    if (q->way == WAY_TURN || was_from_line) {
         uint64_t timeout_ms = sale_line_at(e, q->sale)->payment_timeout_ms;
         o->pay_by_ms = timeout_ms != 0 ? root->time_ms + (int64_t)timeout_ms : o->pay_by_ms;
         marks |= ORDER_FROM_LINE;
@@ -409,6 +178,15 @@ static void write_order(struct engine *e, const struct order_request *q, uint32_
     m->units += q->units;
 }
 
+/* A checkout that began for the old order can be reported for the new one, so their versions must be comparable. */
+static void continue_versions(struct engine *e, uint32_t old, uint32_t slot)
+{
+    order_set_version(e, slot, order_version(e, old) - 1); /* without its cancellation */
+    if (order_extras_version(e, old) != 0) {
+        order_extras_set_version(e, slot, order_extras_version(e, old));
+    }
+}
+
 /* The new order continues the purchase of the one that it replaces. */
 static void succeed_order(struct engine *e, const struct order_request *q, uint32_t slot)
 {
@@ -419,8 +197,14 @@ static void succeed_order(struct engine *e, const struct order_request *q, uint3
     edit_details(e, slot)->exchanges_closed = order_details_at(e, q->replaced)->exchanges_closed;
     if (order_at(e, q->replaced)->status == ORDER_PAID) {
         sale_successions_edit(e, q->sale)->exchanged++;
-    } else {
-        sale_successions_edit(e, q->sale)->replaced++;
+        return;
+    }
+    sale_successions_edit(e, q->sale)->replaced++;
+    if (order_payment_at(e, q->replaced)->instant_turn != 0) {
+        order_payment_edit(e, slot)->instant_turn = 1;
+    }
+    if (rule_in_force(e, RULE_REPLACEMENT_KEEPS_VERSION)) {
+        continue_versions(e, q->replaced, slot);
     }
 }
 
@@ -453,10 +237,9 @@ uint32_t order_request_store(struct engine *e, const struct order_request *q)
 
 /* Whether an order that costs nothing is paid when it is placed. An unpaid order whose extras cancel its price waits for the
  * shop's confirmation, and so does its replacement. */
-static bool needs_no_payment(const struct engine *e, const struct order_request *q,
-                             const struct order *o)
+static bool needs_no_payment(const struct engine *e, const struct order_request *q)
 {
-    bool confirmed = q->replaced == 0 || (o->marks & ORDER_HAS_EXTRAS) == 0;
+    bool confirmed = q->replaced == 0 || q->extras->count == 0;
     return confirmed && format_in_force(e, 2) &&
            sale_settings_at(e, q->sale)->free_orders_wait == 0;
 }
@@ -471,7 +254,7 @@ void order_request_place(struct engine *e, const struct order_request *q, struct
     due_heap_put(&e->pending, slot, o->due_ms);
     e->root->orders_pending++;
     event_add_order(e, EVENT_ORDER_PLACED, slot);
-    if (o->amount == 0 && needs_no_payment(e, q, o)) {
+    if (o->amount == 0 && needs_no_payment(e, q)) {
         order_pay_free(e, slot);
     }
     order_placed_reply(e, slot, r);

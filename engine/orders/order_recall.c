@@ -37,6 +37,7 @@
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
+#include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
 #include "proto/record/order_id.h"
@@ -116,10 +117,7 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     o->due_ms = sale_retention_end(e, member_at(e, member)->sale, e->root->time_ms);
     o->amount = q->amount - extras_sum(&q->extras);
     o->status = (uint8_t)q->status;
-    o->version = (uint8_t)q->version;
-    if (q->version > UINT8_MAX) {
-        order_more_edit(e, slot)->version_high = (uint32_t)(q->version >> 8);
-    }
+    order_set_version(e, slot, q->version);
     memcpy(o->currency, q->currency, sizeof o->currency);
     o->marks |= q->rehearsal ? ORDER_REHEARSED : 0;
     o->marks |= q->from_line ? ORDER_FROM_LINE : 0;
@@ -150,6 +148,7 @@ static void count_paid(struct engine *e, uint32_t slot)
         m->units += lines[i].quantity;
         stock_retire(e, lines[i].sku, -(int64_t)lines[i].quantity);
     }
+    user_past_reset(e, order_at(e, slot)->member);
 }
 
 static enum result check_room(const struct engine *e, const struct order_view *q, uint32_t user,

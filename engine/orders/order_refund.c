@@ -30,13 +30,8 @@
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 
-void order_return_units(struct engine *e, uint32_t sku, int64_t units, bool restock,
-                        struct stock_entry entry)
+void order_consume_units(struct engine *e, uint32_t sku, int64_t units, struct stock_entry entry)
 {
-    if (restock) {
-        stock_restock(e, sku, units);
-        return;
-    }
     entry.change = -stock_consume(e, sku, units);
     if (entry.change != 0 && format_in_force(e, 2)) {
         stock_add_entry(e, sku, &entry);
@@ -79,8 +74,10 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
             entry.change = -d.item[i].held;
             stock_restore(e, d.item[i].sku, entry.change);
             stock_add_entry(e, d.item[i].sku, &entry);
+        } else if (c->order_refund.restock) {
+            stock_restock(e, order_sale(e, slot), d.item[i].sku, d.item[i].held);
         } else {
-            order_return_units(e, d.item[i].sku, d.item[i].held, c->order_refund.restock, entry);
+            order_consume_units(e, d.item[i].sku, d.item[i].held, entry);
         }
     }
     if (p->whole && d.count > 0 && !c->order_refund.restock && format_in_force(e, 5)) {
@@ -336,7 +333,7 @@ void order_give_back(struct engine *e, uint32_t slot, const struct command *c)
 {
     struct order_line left[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines_left(e, slot, left); i < count; i++) {
-        stock_restock(e, left[i].sku, left[i].quantity);
+        stock_restock(e, order_sale(e, slot), left[i].sku, left[i].quantity);
     }
     order_uncount(e, slot);
     eligibility_order_ended(e, order_at(e, slot)->member);

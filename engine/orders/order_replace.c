@@ -67,6 +67,7 @@ void order_request_begin_instead(const struct engine *e, uint32_t slot, struct o
     q->member = o->member;
     q->sale = member_at(e, o->member)->sale;
     q->user = member_at(e, o->member)->user;
+    q->way = WAY_REPLACEMENT;
     q->replaced = slot;
     q->held_count = order_lines_left(e, slot, q->held);
     q->held_orders = 1;
@@ -102,7 +103,7 @@ void order_place_instead(struct engine *e, const struct command *c, struct order
     order_set_links(e, q->replaced, 0, order_request_id(e, q->user)); /* its last event tells it */
     order_give_up(e, q->replaced, c);
     for (uint32_t i = 0; i < d.count && d.item[i].wanted > 0; i++) {
-        stock_reserve_again(e, d.item[i].sku, d.item[i].wanted, missing[i]);
+        stock_reserve_again(e, q->sale, d.item[i].sku, d.item[i].wanted, missing[i]);
     }
     inherit_extras(e, q, &extras);
     q->extras = &extras;
@@ -187,10 +188,15 @@ static enum result take_back(struct engine *e, const struct command *c, struct o
     return RESULT_OK;
 }
 
-/* A gift can be cancelled for as long as an order that waits for its payment. */
+/* A gift can be cancelled for as long as an order that waits for its payment, but not by its buyer once it may have shipped. */
 static enum result cancel_gift(struct engine *e, uint32_t slot, const struct command *c,
                                struct reply *r)
 {
+    if (rule_in_force(e, RULE_CLOSED_GIFT_STAYS) && command_is_of_user(c) &&
+        order_details_at(e, slot)->exchanges_closed != 0) {
+        r->detail = CANCEL_ORDER_CLOSED;
+        return RESULT_ORDER_NOT_CANCELLABLE;
+    }
     if (!event_room_for(e, 1)) {
         *r = e->blank; /* it tells already why the order cannot be cancelled as others can */
         return RESULT_BACKLOG_FULL;

@@ -21,6 +21,7 @@
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
+#include "engine/state/derived.h"
 
 void order_set_status(struct engine *e, uint32_t slot, enum order_status status)
 {
@@ -33,25 +34,21 @@ void order_set_status(struct engine *e, uint32_t slot, enum order_status status)
     due_heap_put(&e->retiring, slot, o->due_ms);
 }
 
-static void move_stock(struct engine *e, const struct order *o,
-                       void (*move)(struct engine *, uint32_t, int64_t))
-{
-    struct order_line lines[ORDER_LINES_MAX];
-    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
-        move(e, lines[i].sku, lines[i].quantity);
-    }
-}
-
 void order_end(struct engine *e, uint32_t slot, enum order_status status)
 {
     const struct order *o = order_at(e, slot);
     CHECK(o->status == ORDER_PENDING_PAYMENT);
     due_heap_remove(&e->pending, slot);
     e->root->orders_pending--;
-    if (status == ORDER_PAID) {
-        move_stock(e, o, stock_commit);
-    } else {
-        move_stock(e, o, stock_release);
+    struct order_line lines[ORDER_LINES_MAX];
+    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
+        if (status == ORDER_PAID) {
+            stock_commit(e, lines[i].sku, lines[i].quantity);
+        } else {
+            stock_release(e, order_sale(e, slot), lines[i].sku, lines[i].quantity);
+        }
+    }
+    if (status != ORDER_PAID) {
         order_uncount(e, slot);
         eligibility_order_ended(e, o->member);
     }
@@ -84,10 +81,11 @@ void order_expire(struct engine *e, uint32_t slot)
     struct sale *s = sale_edit(e, m->sale);
     s->orders_expired++;
     event_add_order(e, EVENT_ORDER_EXPIRED, slot);
-    bool from_line = (order_at(e, slot)->marks & ORDER_FROM_LINE) != 0; /* nobody asked just then */
+    /* The turn of an entry that has waited can come while its user is asleep. */
+    bool waited = (o->marks & ORDER_FROM_LINE) != 0 && order_payment_at(e, slot)->instant_turn == 0;
     bool tried_to_pay =
         (o->marks & ORDER_PAYMENT_PENDING) != 0 || order_payment_at(e, slot)->spared != 0;
-    uint32_t strike = from_line || tried_to_pay ? 0 : denial_strike(e, m->user, s);
+    uint32_t strike = waited || tried_to_pay ? 0 : denial_strike(e, m->user, s);
     if (strike != 0) {
         order_payment_edit(e, slot)->strike = strike;
     }

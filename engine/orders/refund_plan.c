@@ -36,7 +36,7 @@ enum result order_pair_find(const struct engine *e, uint32_t slot, struct order_
     return RESULT_OK;
 }
 
-static int64_t amount_left(const struct engine *e, uint32_t slot)
+int64_t order_money_held(const struct engine *e, uint32_t slot)
 {
     return order_at(e, slot)->amount -
            (format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount : 0);
@@ -47,7 +47,7 @@ void plan_nothing(const struct engine *e, uint32_t slot, struct plan *p)
     const struct order *o = order_at(e, slot);
     memset(p, 0, sizeof *p);
     p->count = order_lines_left(e, slot, p->left);
-    p->amount_left = amount_left(e, slot);
+    p->amount_left = order_money_held(e, slot);
     p->first = p->amount_left == o->amount && lines_units(p->left, p->count) == order_units(e, o);
 }
 
@@ -119,7 +119,7 @@ enum result plan_refund(const struct engine *e, const struct command *c, struct 
                         struct plan *p, struct reply *r)
 {
     plan_nothing(e, pair.units, p);
-    p->amount_left = amount_left(e, pair.money);
+    p->amount_left = order_money_held(e, pair.money);
     if (c->order_refund.amount > p->amount_left) {
         r->amount = p->amount_left;
         memcpy(r->currency, order_at(e, pair.money)->currency, sizeof r->currency);

@@ -35,4 +35,7 @@ enum result plan_refund(const struct engine *e, const struct command *c, struct 
 void plan_part(const struct engine *e, const struct plan *p, struct order_pair pair, uint32_t slot,
                struct plan *out);
 
+/* The money that an order with a payment still holds: its amount, less its refunds and chargebacks. */
+int64_t order_money_held(const struct engine *e, uint32_t slot);
+
 #endif

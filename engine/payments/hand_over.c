@@ -33,15 +33,17 @@ uint64_t hand_over_follow(const struct engine *e, uint64_t id, uint64_t *archive
 }
 
 /* Whether the shop has changed extras since this version of the named order. The orders that it became were created later, so
- * each of their changes counts. */
+ * each of their own changes counts. Since format 7 they begin with the version of their predecessor's extras. */
 static bool extras_have_changed(const struct engine *e, uint64_t named, uint64_t version,
                                 uint64_t last)
 {
     uint32_t slot = order_find(e, named);
     bool changed = order_extras_version(e, slot) > version;
     while (!changed && slot != 0 && order_at(e, slot)->id != last) {
+        uint64_t inherited =
+            rule_in_force(e, RULE_REPLACEMENT_KEEPS_VERSION) ? order_extras_version(e, slot) : 0;
         slot = order_find(e, order_replaced_by(e, slot));
-        changed = order_extras_version(e, slot) != 0;
+        changed = order_extras_version(e, slot) != 0 && order_extras_version(e, slot) != inherited;
     }
     return changed;
 }

@@ -29,7 +29,7 @@
 #include "engine/payments/payment.h"
 
 #include "engine/event_queue.h"
-#include "engine/orders/demand.h"
+#include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_extras.h"
@@ -39,11 +39,9 @@
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/denial.h"
-#include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
-#include "engine/turns/turn.h"
-#include "engine/turns/turns.h"
+#include "engine/state/derived.h"
 #include "proto/record/currency.h"
 #include "proto/record/shard.h"
 
@@ -93,59 +91,33 @@ static int64_t sent_ms(const struct engine *e, uint32_t slot, const struct comma
     return can_be ? paid : now;
 }
 
-static bool is_within_user_limits(const struct engine *e, const struct order *o, uint32_t sale)
+/* Whether an expired order may take its units again. RESULT_ARCHIVED: its user's totals must be recalled first. */
+static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_time)
 {
-    const struct sale *s = sale_at(e, sale);
+    const struct order *o = order_at(e, slot);
     const struct member *m = member_at(e, o->member);
-    return m->orders < s->orders_per_user_max &&
-           (s->units_per_user_max == 0 ||
-            (uint64_t)m->units + order_units(e, o) <= s->units_per_user_max);
-}
-
-/* Whether the sale is open, and this member eligible and not denied. */
-static bool admits_buyer(const struct engine *e, uint32_t sale, uint32_t member)
-{
-    const struct member *m = member_at(e, member);
-    bool eligible = !sale_needs_right(e, sale) ||
-                    ((m->flags & MEMBER_GRANTED) != 0 && eligibility_in_time(e, member));
-    return eligible && sale_gives_turns(e, sale) && !user_denied(e, user_at(e, m->user));
-}
-
-/* How many of the free units of a part the waiting entries leave to a late payment. While the sale admits its buyer and its order
- * lines, it gets what a new order would. Otherwise it leaves all that entries wait for, also in unopened sales. */
-static int64_t units_left_by_entries(const struct engine *e, bool can_order, uint32_t part,
-                                     int64_t free)
-{
-    if (can_order) {
-        return sku_at(e, part)->waited != 0 ? turns_leave(e, part, free) : free;
+    struct order_request q = {.sale = m->sale, .user = m->user, .member = o->member};
+    q.count = order_lines(e, o, q.line);
+    q.units = lines_units(q.line, q.count);
+    if (q.units > UINT32_MAX - m->units) {
+        return RESULT_ORDER_LIMIT_REACHED; /* beyond what can be counted */
     }
-    int64_t awaited = turn_units_awaited(e, part);
-    return awaited > 0 ? sku_at(e, part)->available - awaited : free;
-}
-
-/* A late payment takes its units again when all of them are still free. yields: waiting entries come first. */
-static bool units_still_free(const struct engine *e, const struct order *o, uint32_t sale,
-                             bool yields)
-{
-    if (order_units(e, o) > UINT32_MAX - member_at(e, o->member)->units) {
-        return false; /* beyond what can be counted */
+    bool could_order = gate_is_open(e, &q);
+    for (uint32_t i = 0; i < q.count; i++) {
+        const struct offer *offer = sale_offer(e, q.sale, q.line[i].sku);
+        q.allowance[i] = offer != NULL ? offer->oversell_allowance : 0;
+        could_order =
+            could_order && offer != NULL && q.line[i].quantity <= offer->units_per_order_max;
     }
-    struct order_line lines[ORDER_LINES_MAX];
-    struct demand d;
-    d.count = 0;
-    bool can_order = yields && admits_buyer(e, sale, o->member);
-    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
-        const struct offer *offer = sale_offer(e, sale, lines[i].sku);
-        can_order = can_order && offer != NULL && lines[i].quantity <= offer->units_per_order_max;
-        demand_want(e, &d, lines[i], offer != NULL ? offer->oversell_allowance : 0);
+    if (sent_in_time || !format_in_force(e, 6)) {
+        q.way = WAY_PAYMENT_IN_TIME;
+    } else {
+        q.way = could_order ? WAY_LATE_PAYMENT_AS_ORDER : WAY_LATE_PAYMENT;
     }
-    for (const struct demand_item *i = d.item; i < d.item + d.count; i++) {
-        int64_t free = sku_at(e, i->sku)->available + i->allowance;
-        if (i->wanted > (yields ? units_left_by_entries(e, can_order, i->sku, free) : free)) {
-            return false;
-        }
-    }
-    return true;
+    struct reply unused = e->blank;
+    enum result result = gate_check(e, &q, &unused);
+    e->about.sku = order_first_sku(e, o); /* not the SKU that is sold out */
+    return result;
 }
 
 /* An order that expired takes its units again, as if it had not. */
@@ -154,7 +126,7 @@ static void revive(struct engine *e, uint32_t slot)
     const struct order *o = order_at(e, slot);
     struct order_line lines[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
-        stock_sell(e, lines[i].sku, lines[i].quantity);
+        stock_sell(e, order_sale(e, slot), lines[i].sku, lines[i].quantity);
     }
     struct member *m = member_edit(e, o->member);
     m->orders++;
@@ -246,7 +218,7 @@ struct judgement {
 };
 
 /* refunded: what went back of it before. anew: the order waits for the refund of this very payment. */
-static struct judgement judge(const struct engine *e, uint32_t slot, const struct command *c,
+static struct judgement judge(struct engine *e, uint32_t slot, const struct command *c,
                               int64_t refunded, bool anew)
 {
     const struct order *o = order_at(e, slot);
@@ -266,10 +238,11 @@ static struct judgement judge(const struct engine *e, uint32_t slot, const struc
     bool sent_in_time = is_listed(e) && sent_ms(e, slot, c) < o->pay_by_ms;
     bool accepts =
         sent_in_time || sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
-    /* Otherwise a buyer could collect expired orders, and pay them whenever units are free. */
-    bool yields = !sent_in_time && format_in_force(e, 6);
-    bool accepted = accepts && units_still_free(e, o, e->about.sale, yields) &&
-                    (!yields || is_within_user_limits(e, o, e->about.sale));
+    enum result units = accepts ? check_units(e, slot, sent_in_time) : RESULT_SOLD_OUT;
+    if (units == RESULT_ARCHIVED) {
+        return (struct judgement){.result = RESULT_ARCHIVED};
+    }
+    bool accepted = units == RESULT_OK;
     return (struct judgement){.accepted = accepted, .forgiven = sent_in_time || accepted};
 }
 
@@ -353,6 +326,11 @@ static enum result pay(struct engine *e, const struct intent *in, uint32_t liste
         return result_is_try_again(result) ? result : pay_reply(e, slot, RESULT_OK, r);
     }
     struct judgement j = judge(e, slot, c, refunded, anew);
+    if (j.result == RESULT_ARCHIVED) {
+        r->order = c->payment.order;
+        r->detail = ARCHIVED_USER;
+        return RESULT_ARCHIVED;
+    }
     if (refunded > 0 && !event_room_for(e, format_in_force(e, 3) ? 4 : 3)) {
         return RESULT_BACKLOG_FULL;
     }

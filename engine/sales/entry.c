@@ -6,7 +6,7 @@
  *                  └──it may not order when its turn comes──> over
  *
  * A waiting entry is in the tree of turns, where SKU, sale and rank order it. That of a draw is in the
- * tree of draws, ordered by id, and comes into the tree of turns when it has a rank (draw.c).
+ * tree of draws too, ordered by id, and joins its queue when it has a rank (draw.c).
  *
  * An entry whose sale is over, or does not offer its SKU any more, stays as it is and is shown as over:
  * if the sale goes on, it waits again. */
@@ -32,6 +32,9 @@ static void draw_remove(struct engine *e, uint32_t member)
 void entry_set_rank(struct engine *e, uint32_t member, uint64_t rank)
 {
     struct line_entry *x = line_entry_edit(e, member);
+    if ((x->trees & ENTRY_IN_DRAW) != 0) {
+        waiting_remove_unranked(e, member);
+    }
     x->rank = rank;
     x->trees |= ENTRY_HAS_RANK;
     waiting_insert(e, member);
@@ -46,6 +49,8 @@ void entry_end(struct engine *e, uint32_t member, enum entry_state state)
     sale_line_edit(e, sale)->waiting--;
     if ((trees & ENTRY_HAS_RANK) != 0) {
         turns_remove(e, member);
+    } else {
+        waiting_remove_unranked(e, member);
     }
     if ((trees & ENTRY_IN_DRAW) != 0 && !draw_is_closed(e, sale)) { /* else it is in the list */
         draw_remove(e, member);

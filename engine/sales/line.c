@@ -7,6 +7,7 @@
 #include <sodium.h>
 
 #include "base/bytes.h"
+#include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_place.h"
 #include "engine/sales/entry.h"
@@ -16,18 +17,12 @@
 #include "engine/state/derived.h"
 #include "engine/state/index.h"
 
-/* When an entry came: no other has the same. */
-static uint64_t arrival(const struct engine *e)
-{
-    return e->root->index << 12 | e->position;
-}
-
 /* Tells neither who it is nor when it came, and its user cannot choose it. */
 static uint64_t make_id(const struct engine *e)
 {
     uint8_t text[sizeof e->root->hash_seed + sizeof(uint64_t)], hash[crypto_hash_sha256_BYTES];
     memcpy(text, e->root->hash_seed, sizeof e->root->hash_seed);
-    store_u64(text + sizeof e->root->hash_seed, arrival(e));
+    store_u64(text + sizeof e->root->hash_seed, command_place(e));
     crypto_hash_sha256(hash, text, sizeof text);
     uint64_t id = load_u64(hash);
     return id != 0 ? id : 1;
@@ -54,7 +49,7 @@ static enum result check_entry(struct engine *e, const struct order_request *q, 
         r->detail = HAS_PARTS_NO_LINE;
         return RESULT_SKU_HAS_PARTS;
     }
-    enum result refusal = order_request_check_user(e, q, r);
+    enum result refusal = gate_check_user(e, q, r);
     return refusal != RESULT_OK ? refusal : member_check_room(e, q->user, q->member, r);
 }
 
@@ -90,7 +85,7 @@ enum result entry_make(struct engine *e, struct order_request *q, struct str use
         x->trees = ENTRY_IN_DRAW;
         entry_place(e, q->member);
     } else {
-        entry_set_rank(e, q->member, arrival(e));
+        entry_set_rank(e, q->member, command_place(e));
     }
     r->token = x->id;
     r->created_ms = x->entered_ms;

@@ -13,8 +13,10 @@ static bool node_is_right(const struct rank_tree *t, uint32_t slot, uint32_t qua
     uint32_t least = n->quantity;
     least = n->left != 0 && l->least < least ? l->least : least;
     least = n->right != 0 && r->least < least ? r->least : least;
+    uint32_t most = l->most > r->most ? l->most : r->most;
+    most = n->quantity > most ? n->quantity : most;
     return n->key.slot == slot && n->quantity == quantity && n->count == 1 + l->count + r->count &&
-           n->units == n->quantity + l->units + r->units && n->least == least &&
+           n->units == n->quantity + l->units + r->units && n->least == least && n->most == most &&
            rank_tree_at(t, rank_tree_before(t, n->key).count) == slot;
 }
 
@@ -77,7 +79,7 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
     bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
     struct turn next = turns_find(e, sku);
     bool is_recorded = format_in_force(e, 6)
-                           ? sku_kept_at(e, sku)->until_ms == next.kept_until_ms
+                           ? kept_until_ms(e, sku) == next.kept_until_ms
                            : entry_hold_at(e, next.kept_for)->state == HOLD_RUNNING;
     if (!due && next.kept_for != 0 &&
         (!is_recorded || more->turns_ms > turns_change_ms(e, sku, next))) {
@@ -89,13 +91,12 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
 
 const char *line_check(const struct engine *e)
 {
-    uint64_t waiting = 0, ranked = 0, drawing = 0, counted = 0;
+    uint64_t waiting = 0, drawing = 0, counted = 0;
     const char *found = NULL;
     for (uint32_t i = 1; found == NULL && i <= member_used(e); i++) {
         const struct line_entry *x = line_entry_at(e, i);
         found = check_entry(e, i);
         waiting += x->state == ENTRY_WAITING ? 1 : 0;
-        ranked += (x->trees & ENTRY_HAS_RANK) != 0 ? 1 : 0;
         drawing += (x->trees & ENTRY_IN_DRAW) != 0 ? 1 : 0;
     }
     for (uint32_t i = 1; found == NULL && i <= sku_used(e); i++) {
@@ -104,7 +105,7 @@ const char *line_check(const struct engine *e)
     for (uint32_t i = 1; i <= sale_used(e); i++) {
         counted += sale_line_at(e, i)->waiting;
     }
-    bool adds_up = waiting == counted && ranked == e->turns.nodes[e->turns.root].count &&
+    bool adds_up = waiting == counted && waiting == e->turns.nodes[e->turns.root].count &&
                    drawing == e->draws.nodes[e->draws.root].count;
     return found == NULL && !adds_up ? "the number of entries" : found;
 }

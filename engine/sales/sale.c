@@ -51,6 +51,23 @@ bool sale_gives_turns(const struct engine *e, uint32_t sale)
            !sale_is_draft(e, sale) && !draw_is_pending(e, sale);
 }
 
+bool sale_holds_are_paused(const struct engine *e, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    return sale_course_at(e, sale)->paused_ms != 0 && e->root->time_ms >= s->opens_ms &&
+           sale_phase_at(s, e->root->time_ms) == SALE_PAUSED && !sale_is_draft(e, sale) &&
+           !draw_is_pending(e, sale);
+}
+
+int64_t sale_paused_total_ms(const struct engine *e, uint32_t sale)
+{
+    const struct sale_course *course = sale_course_at(e, sale);
+    int64_t opens_ms = sale_at(e, sale)->opens_ms;
+    int64_t since_ms = course->paused_ms > opens_ms ? course->paused_ms : opens_ms;
+    bool is_paused = course->paused_ms != 0 && e->root->time_ms > since_ms;
+    return course->paused_total_ms + (is_paused ? e->root->time_ms - since_ms : 0);
+}
+
 bool sale_is_draft(const struct engine *e, uint32_t sale)
 {
     return sale_more_at(e, sale)->draft != 0;

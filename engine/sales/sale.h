@@ -20,6 +20,10 @@ enum sale_phase sale_phase_at(const struct sale *s, int64_t time_ms);
 bool sale_is_draft(const struct engine *e, uint32_t sale);
 /* Whether its waiting entries can become orders now. */
 bool sale_gives_turns(const struct engine *e, uint32_t sale);
+/* Whether only a pause keeps it from giving turns. A pause that began before format 7 does not count. */
+bool sale_holds_are_paused(const struct engine *e, uint32_t sale);
+/* How long it has been paused since its opening, including the present pause. */
+int64_t sale_paused_total_ms(const struct engine *e, uint32_t sale);
 /* Marks an answer about this sale whose witness is not for buyers. sale 0: it is about none. */
 void sale_hide_witness(const struct engine *e, uint32_t sale, struct reply *r);
 /* RESULT_OK, or the refusal of what a closed or paused sale does not do. */

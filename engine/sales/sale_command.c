@@ -11,11 +11,13 @@
 #include "engine/sales/sale_command.h"
 
 #include "engine/sales/draw.h"
+#include "engine/sales/leftover.h"
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/sale_history.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
+#include "engine/state/derived.h"
 #include "engine/turns/turns.h"
 
 /* A draw with another time or source begins anew. This must precede define_options, which sets the time. */
@@ -134,6 +136,7 @@ static void write_terms(struct engine *e, uint32_t slot, const struct sale_terms
         uint32_t sku = next->sale.offer_skus[i];
         if (sku != 0) {
             stock_allow_overselling(e, sku, o->oversell_allowance);
+            leftover_note_offer(e, sku);
         }
     }
 }
@@ -244,6 +247,9 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
         sale_look(
             e, slot); /* an offer that goes may have kept units from the entries of another sale */
     }
+    if (old.sale.opens_ms != next.sale.opens_ms && sale_course_at(e, slot)->paused_total_ms != 0) {
+        sale_course_edit(e, slot)->paused_total_ms = 0; /* it counts from the opening */
+    }
     write_terms(e, slot, &old, &next);
     if (changed) {
         struct sale *s = sale_edit(e, slot);
@@ -260,6 +266,14 @@ static void stop_or_go(struct engine *e, uint32_t slot, uint8_t paused, bool clo
 {
     struct sale_terms before;
     sale_terms_read(e, slot, &before);
+    if (paused != before.sale.paused && rule_in_force(e, RULE_PAUSE_KEEPS_HOLDS)) {
+        struct sale_course *course = sale_course_edit(e, slot);
+        course->paused_total_ms = sale_paused_total_ms(e, slot);
+        course->paused_ms = paused != 0 ? e->root->time_ms : 0;
+    }
+    if (closed && rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK)) {
+        sale_course_edit(e, slot)->closed_place = command_place(e);
+    }
     struct sale *s = sale_edit(e, slot);
     s->paused = paused;
     s->closed = closed ? 1 : 0;

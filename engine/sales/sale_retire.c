@@ -6,6 +6,7 @@
 #include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
+#include "engine/sales/user_past.h"
 
 void member_remove(struct engine *e, uint32_t slot)
 {
@@ -13,6 +14,7 @@ void member_remove(struct engine *e, uint32_t slot)
     CHECK(m->newest_order == 0);
     eligibility_forget(e, slot);
     entry_forget(e, slot);
+    user_past_forget(e, slot);
     uint32_t user = m->user;
     if (user_at(e, user)->members == slot) {
         user_edit(e, user)->members = m->user_next;

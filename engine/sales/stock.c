@@ -9,6 +9,7 @@
  * without restocking means. Everybody else is shown stock_available, which leaves it out. */
 #include "engine/sales/stock.h"
 
+#include "engine/sales/leftover.h"
 #include "engine/sales/stock_report.h"
 #include "engine/state/derived.h"
 #include "engine/turns/turns.h"
@@ -67,7 +68,8 @@ void stock_reserve(struct engine *e, uint32_t sku, int64_t units)
     move_parts(e, sku, -units, units, 0);
 }
 
-void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t missing)
+void stock_reserve_again(struct engine *e, uint32_t sale, uint32_t sku, int64_t units,
+                         int64_t missing)
 {
     const struct sku *s = sku_at(e, sku);
     int64_t below = units - s->available, oversold_too_far = below - (int64_t)s->oversell_allowance;
@@ -77,11 +79,13 @@ void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t 
         sku_more_edit(e, sku)->missing = missing;
     }
     move(e, sku, -units, units, 0);
+    leftover_change(e, sale, sku, -units);
 }
 
-void stock_release(struct engine *e, uint32_t sku, int64_t units)
+void stock_release(struct engine *e, uint32_t sale, uint32_t sku, int64_t units)
 {
     move_parts(e, sku, units, -units, 0);
+    leftover_change(e, sale, sku, units);
 }
 
 void stock_commit(struct engine *e, uint32_t sku, int64_t units)
@@ -89,14 +93,16 @@ void stock_commit(struct engine *e, uint32_t sku, int64_t units)
     move_parts(e, sku, 0, -units, units);
 }
 
-void stock_sell(struct engine *e, uint32_t sku, int64_t units)
+void stock_sell(struct engine *e, uint32_t sale, uint32_t sku, int64_t units)
 {
     move_parts(e, sku, -units, 0, units);
+    leftover_change(e, sale, sku, -units);
 }
 
-void stock_restock(struct engine *e, uint32_t sku, int64_t units)
+void stock_restock(struct engine *e, uint32_t sale, uint32_t sku, int64_t units)
 {
     move_parts(e, sku, units, 0, -units);
+    leftover_change(e, sale, sku, units);
 }
 
 void stock_retire(struct engine *e, uint32_t sku, int64_t units)
@@ -124,6 +130,9 @@ int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units)
 
 void stock_receive(struct engine *e, uint32_t sku, int64_t units)
 {
+    if (units > 0) {
+        leftover_note_addition(e, sku);
+    }
     struct sku *s = sku_edit(e, sku);
     s->received += units;
     int64_t promised = -units - (s->available > 0 ? s->available : 0);
@@ -243,6 +252,9 @@ enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
         e->about.sku = slot;
         if (format_in_force(e, 2)) {
             sku_more_edit(e, slot)->level = STOCK_SOLD_OUT; /* nobody needs to be told */
+        }
+        if (rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK)) {
+            sku_more_edit(e, slot)->never_offered = 1;
         }
         if (c->sku_put.parts.count > 0) {
             s->parts_count = (uint8_t)c->sku_put.parts.count;

@@ -6,12 +6,16 @@
 
 enum result sku_put(struct engine *e, const struct command *c, struct reply *r);
 uint32_t sku_find(const struct engine *e, struct str id, uint64_t hash); /* 0: none */
-/* Moves between the three quantities of a SKU, or of each of its parts; the caller has checked that they are there. */
+/* Moves between the three quantities of a SKU, or of each of its parts; the caller has checked that they are there.
+ * sale: that of the order, whose leftover changes if it is closed. */
 void stock_reserve(struct engine *e, uint32_t sku, int64_t units); /* available → reserved */
-void stock_release(struct engine *e, uint32_t sku, int64_t units); /* reserved → available */
 void stock_commit(struct engine *e, uint32_t sku, int64_t units);  /* reserved → sold */
-void stock_sell(struct engine *e, uint32_t sku, int64_t units);    /* available → sold */
-void stock_restock(struct engine *e, uint32_t sku, int64_t units); /* sold → available */
+/* reserved → available */
+void stock_release(struct engine *e, uint32_t sale, uint32_t sku, int64_t units);
+/* available → sold */
+void stock_sell(struct engine *e, uint32_t sale, uint32_t sku, int64_t units);
+/* sold → available */
+void stock_restock(struct engine *e, uint32_t sale, uint32_t sku, int64_t units);
 /* So many sold units belong to orders that have left memory; negative: they are back. */
 void stock_retire(struct engine *e, uint32_t sku, int64_t units);
 
@@ -19,7 +23,8 @@ void stock_retire(struct engine *e, uint32_t sku, int64_t units);
 
 /* The same as stock_reserve for an order that takes the place of another: the units that one held, and
  * that were missing, are missing again. missing: how many that were before the other was given up. */
-void stock_reserve_again(struct engine *e, uint32_t sku, int64_t units, int64_t missing);
+void stock_reserve_again(struct engine *e, uint32_t sale, uint32_t sku, int64_t units,
+                         int64_t missing);
 /* sold → gone. Those that are missing are gone already: returns how many are gone by this. */
 int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units);
 /* gone → sold; negative units undo that. */

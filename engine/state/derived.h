@@ -5,6 +5,17 @@
 
 #include "engine/state/state.h"
 
+/* The place in the log of the command that is being applied: no other has the same. */
+static inline uint64_t command_place(const struct engine *e)
+{
+    return e->root->index << 12 | e->position;
+}
+
+static inline uint64_t place_index(uint64_t place)
+{
+    return place >> 12;
+}
+
 static inline struct str sku_id(const struct sku *s)
 {
     return (struct str){s->id, s->id_size};
@@ -51,6 +62,13 @@ static inline int64_t entry_units(const struct engine *e, uint32_t member, uint3
     return (int64_t)x->quantity * sku_part_quantity(e, x->sku, part);
 }
 
+/* Until when units of a part are kept, if no pause intervenes from now on. */
+static inline int64_t kept_until_ms(const struct engine *e, uint32_t part)
+{
+    int64_t until_ms = sku_kept_at(e, part)->until_ms;
+    return until_ms < 0 ? e->root->time_ms - until_ms : until_ms;
+}
+
 /* The sum of the order lines. */
 static inline int64_t order_goods_amount(const struct engine *e, uint32_t slot)
 {
@@ -72,6 +90,11 @@ static inline bool order_was_exchanged(const struct engine *e, uint32_t slot)
     const struct order *o = order_at(e, slot);
     return (o->marks & ORDER_HAS_DETAILS) != 0 && order_details_at(e, slot)->replaced_by != 0 &&
            (o->status == ORDER_PAID || o->status == ORDER_REFUNDED);
+}
+
+static inline uint32_t order_sale(const struct engine *e, uint32_t slot)
+{
+    return member_at(e, order_at(e, slot)->member)->sale;
 }
 
 /* False if the sale has changed its currency since the order was placed. */

@@ -114,6 +114,8 @@ void entry_place(struct engine *e, uint32_t member)
     uint32_t sale = member_at(e, member)->sale;
     if ((x->trees & ENTRY_HAS_RANK) != 0) {
         waiting_insert(e, member);
+    } else if (x->state == ENTRY_WAITING) {
+        waiting_insert_unranked(e, member);
     }
     if ((x->trees & ENTRY_IN_DRAW) != 0) {
         rank_tree_insert(&e->draws, (struct rank_key){0, sale, x->id, x->id, member}, x->quantity);

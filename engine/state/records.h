@@ -115,18 +115,30 @@ enum stock_turn { STOCK_TURN_NONE = 0, STOCK_TURN_WORSE = 1, STOCK_TURN_BETTER =
 
 /* More of a SKU, in the slot of its record. */
 struct sku_more {
-    int64_t missing;   /* units that orders hold, and that were written off: see stock.c */
-    int64_t low_units; /* with so many available, or fewer, stock is low; 0: it never is */
-    int64_t report_ms; /* when a change of level is reported, if one is to be */
-    int64_t turns_ms;  /* when entries that wait for it may have their turns: see turns.c */
-    uint8_t level;     /* enum stock_level: as it was reported last */
-    uint8_t turn;      /* enum stock_turn: towards what is to be reported */
-    uint8_t has_turns; /* 0: turns_ms says nothing */
-    uint8_t unused;
+    int64_t missing;       /* units that orders hold, and that were written off: see stock.c */
+    int64_t low_units;     /* with so many available, or fewer, stock is low; 0: it never is */
+    int64_t report_ms;     /* when a change of level is reported, if one is to be */
+    int64_t turns_ms;      /* when entries that wait for it may have their turns: see turns.c */
+    uint8_t level;         /* enum stock_level: as it was reported last */
+    uint8_t turn;          /* enum stock_turn: towards what is to be reported */
+    uint8_t has_turns;     /* 0: turns_ms says nothing */
+    uint8_t never_offered; /* 1: it was created in format 7 or later, and no sale has offered it */
     uint32_t
         returns; /* how often units came free while entries waited; it wraps; only in format 5 */
 };
 _Static_assert(sizeof(struct sku_more) == 40, "no padding");
+
+/* The last times that units were added to a SKU, the oldest first: see leftover.c. Since format 7. */
+#define ADDITIONS_MAX 8
+
+struct sku_additions {
+    struct addition {
+        uint64_t place; /* in the log; 0: none from here on */
+        int64_t time_ms;
+        int64_t older_units; /* the free units that were there before it */
+    } items[ADDITIONS_MAX];
+};
+_Static_assert(sizeof(struct sku_additions) == 192, "no padding");
 
 struct stock_part {
     uint32_t sku, quantity;
@@ -219,6 +231,15 @@ struct sale_settings {
 #undef SALE_SETTING
 _Static_assert(sizeof(struct sale_settings) == 128, "no padding");
 
+/* What has happened in a sale, in the slot of its record. Since format 7. */
+struct sale_course {
+    int64_t paused_ms;       /* when the present pause began; 0: there is none */
+    int64_t paused_total_ms; /* how long earlier pauses have lasted since its opening */
+    uint64_t closed_place;   /* in the log, of the command that closed it */
+    uint64_t moved_index;    /* the highest member_past.moved_index of the members that have left */
+};
+_Static_assert(sizeof(struct sale_course) == 32, "no padding");
+
 struct offer {
     int64_t unit_price;
     uint32_t units_per_order_max;
@@ -289,6 +310,15 @@ struct member_more {
 };
 _Static_assert(sizeof(struct member_more) == 16, "no padding");
 
+/* A member's paid orders that are not in memory, in the slot of its record: see user_past.c. Since format 7. */
+struct member_past {
+    uint64_t moved_index; /* when one of its paid orders last left memory or came back */
+    uint64_t units;
+    uint32_t orders;
+    uint32_t is_complete; /* 1: PostgreSQL has told the totals */
+};
+_Static_assert(sizeof(struct member_past) == 24, "no padding");
+
 /* What a member waits for, or did last, in the slot of its record: see entry.c. */
 struct line_entry {
     uint64_t id; /* 0: none */
@@ -321,8 +351,9 @@ _Static_assert(sizeof(struct entry_hold) == 16, "no padding");
 
 /* Of a SKU that entries wait for, as it was when it was last nobody's turn: see turn.c. Since format 6. */
 struct sku_kept {
-    int64_t available;       /* whatever is available beyond this has come back since */
-    int64_t units, until_ms; /* that were kept for an entry; 0: none */
+    int64_t available; /* whatever is available beyond this has come back since */
+    int64_t units;     /* that were kept for an entry; 0: none */
+    int64_t until_ms;  /* negative: its sale is paused, and so much time is left; since format 7 */
 };
 _Static_assert(sizeof(struct sku_kept) == 24, "no padding");
 
@@ -576,8 +607,10 @@ _Static_assert(sizeof(struct event_stock) == 240, "no padding");
 struct order_payment {
     struct hash128 key; /* as idempotency.c hashes it; 0: none */
     uint32_t strike;    /* that its expiry gave the user, by number; 0: none */
-    uint32_t
-        spared; /* 1: a payment was rejected for its amount, so its expiry is no strike; since format 5 */
+    /* 1: a payment was rejected for its amount, so its expiry is no strike; since format 5 */
+    uint16_t spared;
+    /* 1: it is from the waiting line, but its entry did not wait; since format 7 */
+    uint16_t instant_turn;
 };
 _Static_assert(sizeof(struct order_payment) == 24, "no padding");
 

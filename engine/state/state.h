@@ -4,6 +4,7 @@
 
 #include "engine/state/records.h"
 #include "engine/state/stats.h"
+#include "engine/state/status.h"
 #include "engine/store/due_heap.h"
 #include "engine/store/map.h"
 #include "engine/store/memory_part.h"
@@ -69,8 +70,9 @@ struct engine {
     uint32_t position; /* of the command being applied */
     struct {
         uint32_t sale, sku;
-    } about;        /* what it turned out to be about: see idempotency.c */
-    int64_t waived; /* by the last exchange that succeeded, for its audit entry */
+    } about;                        /* what it turned out to be about: see idempotency.c */
+    int64_t waived;                 /* by the last exchange that succeeded, for its audit entry */
+    struct wanted_user wanted_user; /* of the last command that was answered ARCHIVED_USER */
     bool digest_wanted;
     struct digest_mark {
         uint64_t index, digest;

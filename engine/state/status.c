@@ -39,6 +39,11 @@ uint32_t engine_shards(const struct engine *e)
     return e->root->shards;
 }
 
+struct wanted_user engine_wanted_user(const struct engine *e)
+{
+    return e->wanted_user;
+}
+
 bool engine_is_on_hold(const struct engine *e)
 {
     return e->root->lease_token != 0 && hold_mark_distance(e->root) == 0;

@@ -6,6 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/str.h"
+
 struct engine;
 
 uint64_t engine_index(const struct engine *e);   /* last applied; 0: none */
@@ -32,6 +34,12 @@ bool engine_may_have_forgotten(const struct engine *e, uint64_t order);
 bool engine_may_have_pruned(const struct engine *e, uint64_t order);
 /* An order that is not here has an id from a time that a restore has lost. Restores are known since format 6. */
 bool engine_may_have_lost(const struct engine *e, uint64_t order);
+/* Whose totals a command needs that is answered RESULT_ARCHIVED with ARCHIVED_USER. Unlike the other functions, this one is
+ * for the reply callback of that command, and the texts are valid until the callback returns. */
+struct wanted_user {
+    struct str sale, user;
+};
+struct wanted_user engine_wanted_user(const struct engine *e);
 /* The state was restored from a backup (engine_rebase), and its time has not moved since. No rule of the state machine
  * depends on this: the leader acts on it (server/group/hold.h). */
 bool engine_is_on_hold(const struct engine *e);

@@ -4,6 +4,9 @@
 
 #include "engine/state/derived.h"
 
+/* Added to the SKU in the key of an entry without a rank, which thus stands behind all queues. No host has memory for as many SKUs. */
+#define UNRANKED (1u << 31)
+
 void waiting_place(struct engine *e, struct memory *memory)
 {
     rank_tree_place(&e->turns, memory, e->layout.eligibilities_max);
@@ -58,6 +61,17 @@ void waiting_remove(struct engine *e, uint32_t member)
     }
 }
 
+void waiting_insert_unranked(struct engine *e, uint32_t member)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    rank_tree_insert(&e->turns, waiting_position(e, UNRANKED + x->sku, member), x->quantity);
+}
+
+void waiting_remove_unranked(struct engine *e, uint32_t member)
+{
+    rank_tree_remove(&e->turns, member);
+}
+
 uint32_t waiting_next_sku(const struct engine *e, uint32_t part, uint32_t sku)
 {
     return *link_after(e, part, sku);
@@ -105,6 +119,22 @@ struct rank_sum waiting_before(const struct engine *e, struct rank_key position)
 struct rank_sum waiting_from(const struct engine *e, struct rank_key position)
 {
     return sum_between(e, position, waiting_queue(position.sku, position.sale + 1));
+}
+
+static uint64_t units_of_queue(const struct engine *e, uint32_t sku, uint32_t sale,
+                               int64_t units_max)
+{
+    return rank_tree_units(&e->turns, waiting_queue(sku, sale), waiting_queue(sku, sale + 1),
+                           units_max < UINT32_MAX ? (uint32_t)units_max : UINT32_MAX);
+}
+
+uint64_t waiting_units(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units_max)
+{
+    if (units_max <= 0) {
+        return 0;
+    }
+    return units_of_queue(e, sku, sale, units_max) +
+           units_of_queue(e, UNRANKED + sku, sale, units_max);
 }
 
 uint32_t waiting_earlier(const struct engine *e, uint32_t a, uint32_t b)

@@ -10,6 +10,9 @@
 void waiting_place(struct engine *e, struct memory *memory);
 void waiting_insert(struct engine *e, uint32_t member);
 void waiting_remove(struct engine *e, uint32_t member);
+/* The same for a waiting entry of a draw that has no rank yet. Only waiting_units sees it. */
+void waiting_insert_unranked(struct engine *e, uint32_t member);
+void waiting_remove_unranked(struct engine *e, uint32_t member);
 
 /* The next SKU after this one that contains the part and has a queue in any sale, in no particular order. 0 begins and
  * ends the sequence. */
@@ -31,6 +34,8 @@ uint32_t waiting_first(const struct engine *e, struct rank_key from, int64_t uni
 /* The entries of a queue before this position, and from it on. */
 struct rank_sum waiting_before(const struct engine *e, struct rank_key position);
 struct rank_sum waiting_from(const struct engine *e, struct rank_key position);
+/* The units that the entries for a SKU in a sale want, with or without a rank, if each wants at most units_max. */
+uint64_t waiting_units(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units_max);
 /* Of two members, the one that has its turn first. Either can be 0. */
 uint32_t waiting_earlier(const struct engine *e, uint32_t a, uint32_t b);
 

@@ -44,6 +44,8 @@ static void sum_up(struct rank_tree *t, uint32_t slot)
     n->least = n->quantity;
     n->least = n->left != 0 && l->least < n->least ? l->least : n->least;
     n->least = n->right != 0 && r->least < n->least ? r->least : n->least;
+    n->most = l->most > n->quantity ? l->most : n->quantity;
+    n->most = r->most > n->most ? r->most : n->most;
 }
 
 /* Cuts a subtree into what is before the key and the rest. */
@@ -72,7 +74,7 @@ static uint32_t join(struct rank_tree *t, uint32_t before, uint32_t behind)
     if (before == 0 || behind == 0) {
         return before != 0 ? before : behind;
     }
-    if (t->nodes[before].chance > t->nodes[behind].chance) {
+    if (chance_of(before) > chance_of(behind)) {
         t->nodes[before].right = join(t, t->nodes[before].right, behind);
         sum_up(t, before);
         return before;
@@ -85,7 +87,7 @@ static uint32_t join(struct rank_tree *t, uint32_t before, uint32_t behind)
 static uint32_t insert(struct rank_tree *t, uint32_t at, uint32_t slot)
 {
     struct rank_node *n = &t->nodes[slot];
-    if (at == 0 || n->chance > t->nodes[at].chance) {
+    if (at == 0 || chance_of(slot) > chance_of(at)) {
         split(t, at, &n->key, &n->left, &n->right);
         sum_up(t, slot);
         return slot;
@@ -102,8 +104,7 @@ static uint32_t insert(struct rank_tree *t, uint32_t at, uint32_t slot)
 void rank_tree_insert(struct rank_tree *t, struct rank_key key, uint32_t quantity)
 {
     CHECK(key.slot != 0 && t->nodes[key.slot].count == 0);
-    t->nodes[key.slot] =
-        (struct rank_node){.key = key, .quantity = quantity, .chance = chance_of(key.slot)};
+    t->nodes[key.slot] = (struct rank_node){.key = key, .quantity = quantity};
     t->root = insert(t, t->root, key.slot);
 }
 
@@ -143,6 +144,35 @@ struct rank_sum rank_tree_before(const struct rank_tree *t, struct rank_key key)
         }
     }
     return sum;
+}
+
+/* from, to: NULL if the whole subtree is within that bound. */
+static uint64_t sum_units(const struct rank_tree *t, uint32_t at, const struct rank_key *from,
+                          const struct rank_key *to, uint32_t quantity_max)
+{
+    const struct rank_node *n = &t->nodes[at];
+    RANK_TREE_VISIT();
+    if (at == 0 || n->least > quantity_max) {
+        return 0;
+    }
+    if (from == NULL && to == NULL && n->most <= quantity_max) {
+        return n->units;
+    }
+    if (from != NULL && rank_key_is_before(&n->key, from)) {
+        return sum_units(t, n->right, from, to, quantity_max);
+    }
+    if (to != NULL && !rank_key_is_before(&n->key, to)) {
+        return sum_units(t, n->left, from, to, quantity_max);
+    }
+    return sum_units(t, n->left, from, NULL, quantity_max) +
+           (n->quantity <= quantity_max ? n->quantity : 0) +
+           sum_units(t, n->right, NULL, to, quantity_max);
+}
+
+uint64_t rank_tree_units(const struct rank_tree *t, struct rank_key from, struct rank_key to,
+                         uint32_t quantity_max)
+{
+    return sum_units(t, t->root, &from, &to, quantity_max);
 }
 
 /* The first of a subtree; from: NULL, or only at or behind it. Only along the path to `from` can the

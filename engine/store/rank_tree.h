@@ -1,6 +1,6 @@
 /* Entries in order, each of one quantity: which is first, how many are before one, and the first that
  * wants no more than so much. All in O(log n): each node knows how many entries and units are in its
- * subtree, and the least quantity there.
+ * subtree, and the least and the largest quantity there.
  *
  * A treap: a search tree by key that is a heap by chance, so it stays flat whatever comes in which
  * order. Derived: rebuilt when loading, and no outcome depends on its shape. A node has the slot of the
@@ -24,10 +24,10 @@ bool rank_key_is_before(const struct rank_key *a, const struct rank_key *b);
 
 struct rank_node {
     struct rank_key key;
-    uint32_t quantity, chance;
-    uint32_t left, right;  /* slots; 0: none */
-    uint32_t count, least; /* of the subtree */
-    uint64_t units;        /* likewise */
+    uint32_t quantity;
+    uint32_t left, right;        /* slots; 0: none */
+    uint32_t count, least, most; /* of the subtree */
+    uint64_t units;              /* likewise */
 };
 
 struct rank_tree {
@@ -47,6 +47,10 @@ struct rank_sum {
     uint64_t units;
 };
 struct rank_sum rank_tree_before(const struct rank_tree *t, struct rank_key key);
+/* The units of the entries from one key up to another that have no more than quantity_max. It takes O(log n) for each entry
+ * of the smaller group: those above that quantity, or the others. */
+uint64_t rank_tree_units(const struct rank_tree *t, struct rank_key from, struct rank_key to,
+                         uint32_t quantity_max);
 /* The first slot at or behind `from` with no more than quantity_max; 0: none. */
 uint32_t rank_tree_first(const struct rank_tree *t, struct rank_key from, uint32_t quantity_max);
 /* The slot that has `before` others before it; 0: there are not so many. */

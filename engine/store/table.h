@@ -63,7 +63,7 @@ struct table {
     struct tables *owner;
 };
 
-#define TABLES_MAX 64
+#define TABLES_MAX 80
 
 struct tables {
     struct table table[TABLES_MAX];

@@ -12,7 +12,9 @@
  * Nothing is kept if the sale would close meanwhile, because the units would stay unsold. A kit
  * keeps only the parts for which it is the first entry; otherwise buyers could alternate between
  * two kits and withhold a shared part. Each part has its own time, so that an early hold on a
- * plentiful part cannot shorten that on a scarce one. */
+ * plentiful part cannot shorten that on a scarce one.
+ *
+ * Since format 7 a paused sale goes on keeping units, and their time stands still. */
 #include "engine/turns/turn.h"
 
 #include "engine/sales/parts.h"
@@ -67,16 +69,17 @@ static struct turn find_new_units(const struct engine *e, uint32_t part, uint32_
     int64_t now_ms = e->root->time_ms;
     int64_t opens_ms = sale_at(e, sale)->opens_ms;
     int64_t hold_ms = (int64_t)sale_settings_at(e, sale)->line_hold_ms;
-    if (line_entry_at(e, member)->entered_ms < opens_ms && now_ms < opens_ms + hold_ms) {
-        return (struct turn){.kept_units = INT64_MAX, .kept_until_ms = opens_ms + hold_ms};
+    int64_t first_hold_ends_ms = opens_ms + sale_paused_total_ms(e, sale) + hold_ms;
+    if (line_entry_at(e, member)->entered_ms < opens_ms && now_ms < first_hold_ends_ms) {
+        return (struct turn){.kept_units = INT64_MAX, .kept_until_ms = first_hold_ends_ms};
     }
     const struct sku_kept *last = sku_kept_at(e, part);
     int64_t available = sku_at(e, part)->available;
     struct turn t = {.kept_units = available > last->available ? available - last->available : 0,
                      .kept_until_ms = now_ms + hold_ms};
-    if (now_ms < last->until_ms) {
+    if (now_ms < kept_until_ms(e, part)) {
         t.kept_units += last->units;
-        t.kept_until_ms = smaller(t.kept_until_ms, last->until_ms);
+        t.kept_until_ms = smaller(t.kept_until_ms, kept_until_ms(e, part));
     }
     return t;
 }
@@ -89,8 +92,14 @@ static struct turn keep_for(const struct engine *e, uint32_t part, uint32_t sale
     int64_t free = units_of_part(e, p, sale_offer(e, sale, x->sku), STOCK_FREE);
     struct turn t = find_new_units(e, part, member);
     t.kept_for = member;
-    t.kept_units = smaller(t.kept_units, smaller(free, entry_units(e, member, part)));
+    int64_t new_units = smaller(t.kept_units, free);
+    t.kept_units = smaller(new_units, entry_units(e, member, part));
     t.spare_units = free - t.kept_units;
+    if (t.kept_units > 0 && sale_holds_are_paused(e, sale)) {
+        t.is_paused = true;
+        t.kept_units = new_units; /* those beyond its need are still new for the next entry */
+        return t;
+    }
     bool is_due = sku_parts_count(e, x->sku) == 1 &&
                   x->quantity <= units_on_offer(e, x->sku, sale, STOCK_FREE);
     if (is_due || t.kept_units <= 0 || t.kept_until_ms >= sale_at(e, sale)->closes_ms) {
@@ -106,7 +115,8 @@ static struct turn find_kept(const struct engine *e, uint32_t part, uint32_t las
     for (uint32_t sale = waiting_next_sale(e, part, 0);
          sale != 0 && sale <= last_sale && t.kept_for == 0;
          sale = waiting_next_sale(e, part, sale)) {
-        if (sale_settings_at(e, sale)->line_hold_ms == 0 || !sale_gives_turns(e, sale)) {
+        if (sale_settings_at(e, sale)->line_hold_ms == 0 ||
+            !(sale_gives_turns(e, sale) || sale_holds_are_paused(e, sale))) {
             continue;
         }
         uint32_t first = 0;
@@ -240,8 +250,8 @@ static bool has_ended(const struct engine *e, uint32_t sale)
     return sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED;
 }
 
-/* The entries of a draw are not indexed by SKU before they have ranks, so each is assumed to want the most of this part. */
-static int64_t units_in_draw(const struct engine *e, uint32_t part, uint32_t sale)
+/* Before format 7, each entry of a draw is assumed to want the most of this part, whatever its SKU. */
+static int64_t units_in_older_draw(const struct engine *e, uint32_t part, uint32_t sale)
 {
     const struct sale *s = sale_at(e, sale);
     uint32_t most = 0;
@@ -260,6 +270,31 @@ static uint32_t next_draw(const struct engine *e, uint32_t sale)
     return e->draws.nodes[member].key.sale;
 }
 
+/* The units of a part that the entries for a SKU in a sale want. Before format 7, one that can be filled makes all count. */
+static int64_t units_in_queue(const struct engine *e, uint32_t part, uint32_t sku, uint32_t sale)
+{
+    int64_t units_max = units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID);
+    if (!rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES) && first_fillable(e, sku, sale) != 0) {
+        units_max = UINT32_MAX;
+    }
+    return (int64_t)waiting_units(e, sku, sale, units_max) * sku_part_quantity(e, sku, part);
+}
+
+static int64_t units_in_draw(const struct engine *e, uint32_t part, uint32_t sale)
+{
+    if (!rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES)) {
+        return units_in_older_draw(e, part, sale);
+    }
+    const struct sale *s = sale_at(e, sale);
+    int64_t units = 0;
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        if (sku_part_quantity(e, s->offer_skus[i], part) > 0) {
+            units += units_in_queue(e, part, s->offer_skus[i], sale);
+        }
+    }
+    return units;
+}
+
 int64_t turn_units_awaited(const struct engine *e, uint32_t part)
 {
     int64_t units = 0;
@@ -271,10 +306,7 @@ int64_t turn_units_awaited(const struct engine *e, uint32_t part)
             continue;
         }
         for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
-            if (first_fillable(e, sku, sale) != 0) {
-                units += (int64_t)waiting_from(e, waiting_queue(sku, sale)).units *
-                         sku_part_quantity(e, sku, part);
-            }
+            units += units_in_queue(e, part, sku, sale);
         }
     }
     return units;

@@ -10,6 +10,7 @@ struct turn {
     uint32_t kept_for;
     int64_t kept_units, kept_until_ms;
     int64_t spare_units; /* that others can take meanwhile, whatever their oversell allowance */
+    bool is_paused;      /* its sale is, so kept_until_ms moves on with the time */
 };
 
 /* How many of these free units of a part are not kept. */

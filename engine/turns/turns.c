@@ -41,7 +41,8 @@ static void look(struct engine *e, uint32_t part)
 
 static void record_kept(struct engine *e, uint32_t part, struct turn t)
 {
-    const struct sku_kept kept = {sku_at(e, part)->available, t.kept_units, t.kept_until_ms};
+    int64_t until_ms = t.is_paused ? e->root->time_ms - t.kept_until_ms : t.kept_until_ms;
+    const struct sku_kept kept = {sku_at(e, part)->available, t.kept_units, until_ms};
     if (memcmp(sku_kept_at(e, part), &kept, sizeof kept) != 0) {
         *sku_kept_edit(e, part) = kept;
     }
@@ -169,7 +170,7 @@ int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
     /* Older formats keep all units, so later sales cannot matter meanwhile. */
     bool keeps_all = t.kept_for != 0 && !format_in_force(e, 6);
     uint32_t last_sale = keeps_all ? member_at(e, t.kept_for)->sale : UINT32_MAX;
-    int64_t change_ms = t.kept_for != 0 ? t.kept_until_ms : INT64_MAX;
+    int64_t change_ms = t.kept_for != 0 && !t.is_paused ? t.kept_until_ms : INT64_MAX;
     for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0 && sale <= last_sale;) {
         const struct sale *s = sale_at(e, sale);
         int64_t next_ms = e->root->time_ms < s->opens_ms ? s->opens_ms : s->closes_ms;

@@ -1,12 +1,12 @@
 /* Gives waiting entries their turns after the commands of a batch. turn.c describes the rules.
  *
  * A turn's order takes one of the last positions of the log entry, in ascending sequence,
- * because lists are merged by id. Its expiry gives no strike, because a turn can come while the
- * user is asleep. */
+ * because lists are merged by id. */
 #include "engine/turns/turns_run.h"
 
 #include "engine/orders/order_place.h"
 #include "engine/sales/entry.h"
+#include "engine/state/derived.h"
 #include "engine/turns/turns.h"
 
 #define TURNS_MAX 256 /* in one batch */
@@ -21,7 +21,7 @@ static void take_turn(struct engine *e, uint32_t member)
     q.sale = member_at(e, member)->sale;
     q.user = member_at(e, member)->user;
     q.member = member;
-    q.from_line = true;
+    q.way = WAY_TURN;
     const struct command_line wish = {.quantity = x->quantity};
     enum result result = order_request_line(e, &wish, 0, x->sku, &q, &r);
     if (result == RESULT_OK) {
@@ -34,6 +34,10 @@ static void take_turn(struct engine *e, uint32_t member)
     entry_end(e, member, ENTRY_ORDERED);
     order_request_place(e, &q, &r);
     line_entry_edit(e, member)->order = r.order;
+    bool is_instant = (x->trees & ENTRY_IN_DRAW) == 0 && place_index(x->rank) == e->root->index;
+    if (is_instant && rule_in_force(e, RULE_INSTANT_TURN_CAN_STRIKE)) {
+        order_payment_edit(e, order_find(e, r.order))->instant_turn = 1;
+    }
 }
 
 void turns_run(struct engine *e, uint32_t commands)

@@ -560,6 +560,13 @@ static void code_body(struct codec *c, struct command *p)
     case COMMAND_ORDER_RECALL:
         p->newer_bits |= command_code_recall(c, &p->order_recall) ? 1 : 0;
         return;
+    case COMMAND_USER_RECALL:
+        code_id(c, &p->user_recall.sale);
+        code_id(c, &p->user_recall.user);
+        code_u64(c, &p->user_recall.read_index, 1, UINT64_MAX);
+        code_u32(c, &p->user_recall.orders, 0, INT32_MAX);
+        code_u64(c, &p->user_recall.units, 0, INT64_MAX);
+        return;
     case COMMAND_DATABASE_SET:
         code_flag(c, &p->database_set.none);
         return;

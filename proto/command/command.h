@@ -63,6 +63,15 @@ struct command_recall {
     struct order_view order;
 };
 
+/* The user's paid orders in this sale that were not in memory at read_index, and their units that were not refunded.
+ * An order that was exchanged does not count. */
+struct command_user_recall {
+    struct str sale, user;
+    uint64_t read_index;
+    uint32_t orders;
+    uint64_t units;
+};
+
 struct command_ack {
     uint32_t shard;
     uint64_t sequence; /* all events of the shard up to this one are in PostgreSQL */
@@ -263,6 +272,7 @@ struct command {
         } format_raise;
         struct command_limits limits_raise; /* only those that can be raised: the others are 0 */
         struct command_recall order_recall;
+        struct command_user_recall user_recall;
         struct {
             bool none;
         } database_set;

@@ -106,6 +106,7 @@ static const struct {
         .action = "audit.mark", .format = 1, .senders = OPERATOR},
     [COMMAND_FORMAT_RAISE] = {.format = 2, .traits = KIND_OF_NODES},
     [COMMAND_ORDER_RECALL] = {.format = 2, .traits = KIND_OF_NODES},
+    [COMMAND_USER_RECALL] = {.format = 7, .traits = KIND_OF_NODES},
     [COMMAND_STOCK_COUNT] = {
         .action = "stock.count", .format = 2, .senders = MANAGER | WAREHOUSE,
         .traits = KIND_GROWS | KIND_MOVES_STOCK | KIND_TAKES_CONDITION,

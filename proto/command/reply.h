@@ -34,7 +34,13 @@ const char *reply_subject_name(uint32_t subject); /* "sku"; NULL: it has no name
 enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
 
 /* The detail of RESULT_EXCHANGE_NOT_ALLOWED; 0: the sale does not allow it, or the request is for staff only. */
-enum { EXCHANGE_ORDER_CLOSED = 1 };
+enum { EXCHANGE_ORDER_CLOSED = 1, EXCHANGE_ADDS_GIFTS = 2 };
+
+/* The detail of RESULT_ORDER_NOT_CANCELLABLE; 0: the order's status says why. */
+enum { CANCEL_ORDER_CLOSED = 1 };
+
+/* The detail of RESULT_ARCHIVED; 0: the order is not in memory. */
+enum { ARCHIVED_USER = 1 /* the totals of a user are not: see engine_wanted_user */ };
 
 /* The detail of RESULT_AMOUNT_MISMATCH: the payment's extras are older than those of the order. */
 enum mismatch_refusal { MISMATCH_OUTDATED = 1 };

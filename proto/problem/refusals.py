@@ -428,8 +428,10 @@ STATE = (
                      "correct amount."),
     Problem("ORDER_NOT_CANCELLABLE", 409, "The order can no longer be cancelled", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY),
-            cases=BY_STATUS | {"r->order_status == ORDER_PAID": Says("The order is paid. Refund it instead.")}, result=18,
-            cause="The order is paid or has already ended. You also get this problem when you retry a successful replacement "
+            cases={"r->detail == CANCEL_ORDER_CLOSED": Says("The shop is shipping this order, so only the shop can cancel it.")}
+            | BY_STATUS | {"r->order_status == ORDER_PAID": Says("The order is paid. Refund it instead.")}, result=18,
+            cause="The order is paid or has already ended. From data format 7 on, a user also cannot cancel a free order that the "
+                  "shop has [closed](../guides/exchanges.md#close-an-order-before-you-ship-it). You also get this problem when you retry a successful replacement "
                   "or partial cancellation without its idempotency key.",
             solution="Refund a paid order instead. If `replaced_by` is present, continue with that order."),
     Problem("ORDER_NOT_REFUNDABLE", 409, "The order has nothing to refund", Says(ctl=SHOW_ORDER),
@@ -486,11 +488,14 @@ STATE = (
             solution="If `replaced_by` is present, send the request for that order."),
     Problem("EXCHANGE_NOT_ALLOWED", 403, "Only the shop can make this exchange",
             Says("Buyers can only exchange units, and only until the sale's `buyer_exchange_until`."),
-            cases={"r->detail == EXCHANGE_ORDER_CLOSED": Says("The shop has closed this order to exchanges by its buyer.")},
+            cases={"r->detail == EXCHANGE_ORDER_CLOSED": Says("The shop has closed this order to exchanges by its buyer."),
+                   "r->detail == EXCHANGE_ADDS_GIFTS": Says("Only the shop can add free units to this order now.")},
             result=41,
             cause="A user requested an [exchange](routes.md#exchange-an-order) in a sale without `buyer_exchange_until` or "
                   'after that time, or sent `user_id`, `"waive_difference": true` or `"restock": false`. Or the shop has '
-                  "[closed the order to exchanges](../guides/exchanges.md#close-an-order-before-you-ship-it).",
+                  "[closed the order to exchanges](../guides/exchanges.md#close-an-order-before-you-ship-it). From data "
+                  "format 7 on, a user also cannot [add free units](../guides/exchanges.md#let-buyers-exchange) unless the sale "
+                  "would give them to a new order.",
             solution="Make the exchange with a `shop` or `support` key."),
     Problem("PRICE_DIFFERS", 409, "The new units have a different price",
             Says("The new units cost more than those of the order. Nothing was changed.",
@@ -503,7 +508,8 @@ STATE = (
             cause="The new units of an exchange cost more than those of the paid order. For a user, cheaper units are "
                   "refused too, and so is any other price for an unpaid order. If the new units cost more today than was "
                   "paid, a user can [only swap one SKU for another](../guides/exchanges.md#let-buyers-exchange), without "
-                  "gaining units. Nothing was changed.",
+                  "gaining units. From data format 7 on, `difference` includes what [refunds and "
+                  "discounts](../guides/exchanges.md#refunds-and-discounts) leave unpaid. Nothing was changed.",
             solution="The shop can repeat the exchange with a new key, and with `waive_difference` if the units cost more. A "
                      "user can [replace an unpaid order](routes.md#replace-an-unpaid-order) instead."),
     Problem("INVALID_PARTS", 422, "The SKU cannot have these parts",
@@ -600,7 +606,8 @@ NOT_NOW = (
             Says("No node has this order in memory. It may be archived in PostgreSQL, which is unavailable. The request was "
                  "not executed. Try again later.", ctl="holdfastctl persist status"),
             fields=(RETRY,), result=24, result_name="ARCHIVED", try_again=True,
-            cause="The order, or this page of a list, is not in the cluster's memory, and PostgreSQL cannot be read. "
+            cause="The order, its user's other orders, or this page of a list is not in the cluster's memory, and PostgreSQL "
+                  "cannot be read. "
                   "PostgreSQL is unreachable, too slow, or has lost events. A refund, payment or cancellation that gets this "
                   "response was not executed.\n\n"
                   "This response does not tell you whether the order exists, because an unknown ID could belong to an old "

@@ -4,7 +4,8 @@
  *                          ▲                │ away                      │ read too early: wanted
  *                          └── a second ────┴────────▶ failed ◀─────────┘ no room, does not fit
  *
- * An order whose place is taken by another one waits: its command is BUSY and comes again. */
+ * An order whose place is taken by another one waits: its command is BUSY and comes again. The totals of a user take the
+ * place of the order that needs them. */
 #include "server/group/recalls.h"
 
 #include <inttypes.h>
@@ -18,6 +19,7 @@
 #include "engine/views.h"
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
+#include "server/group/user_totals.h"
 #include "storage/postgres/reader/archive.h"
 
 #define FAILED_MS 1000 /* commands that come again meanwhile are told at once */
@@ -33,6 +35,8 @@ struct recall {
     uint64_t failed_ms;
     struct reply refusal; /* RECALL_FAILED: what commands get */
     bool absent;          /* RECALL_PROPOSED: PostgreSQL does not have it */
+    bool of_user;         /* the order is in memory, and these are wanted: */
+    struct user_totals totals;
     struct submit_work work;
     struct submit_outcome outcome;
 };
@@ -87,6 +91,10 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
     if (x->state == RECALL_FREE || x->state == RECALL_FAILED) {
         x->owner = r;
         x->order = reply->order;
+        x->of_user = reply->detail == ARCHIVED_USER;
+        if (x->of_user) {
+            user_totals_init(&x->totals, engine_wanted_user(g->engine));
+        }
         want(x);
     }
     return HOLDFAST__STATUS__STATUS_BUSY;
@@ -108,6 +116,11 @@ static bool make_command(const struct recall *x, const struct archive_answer *an
 {
     struct order_view *o = &c->order_recall.order;
     *c = (struct command){.kind = COMMAND_ORDER_RECALL, .scope = STR_LITERAL("sys")};
+    if (x->of_user) {
+        c->kind = COMMAND_USER_RECALL;
+        c->user_recall = user_totals_command(&x->totals, x->read_index);
+        return true;
+    }
     c->order_recall.read_index = x->read_index;
     if (answer->outcome == ARCHIVE_ABSENT) {
         o->id = x->order;
@@ -166,7 +179,9 @@ static void read_cb(void *ctx, struct archive_answer *answer)
                      answer->reason);
         x->owner->figures.away_total++;
         fail_away(x);
-    } else if (!x->with_consumed && engine_format(g->engine) >= 5) {
+    } else if (x->of_user && !user_totals_add(&x->totals, g->engine, answer)) {
+        user_totals_read(&x->totals, g, read_cb, x);
+    } else if (!x->of_user && !x->with_consumed && engine_format(g->engine) >= 5) {
         want(x); /* the format was raised since it was read */
     } else {
         propose(x, answer);
@@ -184,19 +199,26 @@ void recalls_turn(struct recalls *r)
             continue;
         }
         r->wanted--;
-        if (g->ended || g->role != REPLICA_LEADER || engine_get_order(g->engine, x->order, &view)) {
+        if (g->ended || g->role != REPLICA_LEADER ||
+            (!x->of_user && engine_get_order(g->engine, x->order, &view))) {
             x->state = RECALL_FREE;
             continue;
         }
         x->state = RECALL_READING;
         x->read_index = engine_index(g->engine);
-        if (engine_has_every_order(g->engine)) { /* what is not in memory is nowhere */
+        if (!x->of_user &&
+            engine_has_every_order(g->engine)) { /* what is not in memory is nowhere */
             const struct archive_answer none = {.outcome = ARCHIVE_ABSENT};
             propose(x, &none);
             continue;
         }
         if (g->archive == NULL) { /* one has left since it was wanted */
             fail_away(x);
+            continue;
+        }
+        if (x->of_user) {
+            user_totals_restart(&x->totals);
+            user_totals_read(&x->totals, g, read_cb, x);
             continue;
         }
         x->with_consumed = engine_format(g->engine) >= 5;
@@ -219,7 +241,7 @@ bool recalls_answered(struct recalls *r, struct submit_work *work)
     }
     CHECK(reply_decode(&reply, x->outcome.reply, sizeof x->outcome.reply) == 0);
     if (reply.result == RESULT_OK) {
-        r->figures.recalled_total += x->absent ? 0 : 1;
+        r->figures.recalled_total += x->absent || x->of_user ? 0 : 1;
         r->figures.absent_total += x->absent ? 1 : 0;
     } else if (reply.result == RESULT_ARCHIVED) {
         want(x); /* it came back and left once more since it was read */

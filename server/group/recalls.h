@@ -6,6 +6,7 @@
  * Happy path: a command was answered RESULT_ARCHIVED → recalls_answer: BUSY, and the order is wanted →
  * recalls_turn asks the archive → COMMAND_ORDER_RECALL is proposed → the command comes again and finds
  * the order. One order is read once, however many commands ask for it.
+ * The same happens with the totals of a user (user_totals.h) and COMMAND_USER_RECALL.
  * As long as no order has left memory, nobody needs to ask: what is not there does not exist.
  *
  * Failure modes: PostgreSQL cannot be asked, or has what the state machine refuses: the command's

@@ -54,7 +54,7 @@ static struct command_sale sale(void)
 
 /* A sale of its own, with a pack of two A. Its order gets extras, is paid after a delay, and is exchanged. */
 #define FORMAT_5_FIRST 47
-static bool format_5_example(unsigned i, struct command *c)
+static bool later_example(unsigned i, struct command *c)
 {
     const uint64_t order = order_id_make(FORMAT_5_FIRST + 4, 0, 1); /* in the shard of u3 */
     const struct extras extras = {2, {{T("Delivery"), 490}, {T("Voucher"), -100}}};
@@ -106,6 +106,10 @@ static bool format_5_example(unsigned i, struct command *c)
         *c = (struct command){
             COMMAND_ORDER_EXCHANGE, c->scope, T("x1"),
             .order_exchange = {order, T("u1"), true, true, 1, {{T("A"), 1}}, T("ann")}};
+        return true;
+    case 8:
+        *c = (struct command){COMMAND_USER_RECALL, T("sys"),
+                              .user_recall = {T("s"), T("u1"), 9, 1, 2}};
         return true;
     default:
         return false;
@@ -412,6 +416,6 @@ bool commands_example(unsigned i, struct command *c)
         c->page_set.page.terms_url = T("https://shop.example/terms");
         return true;
     default:
-        return format_5_example(i, c);
+        return later_example(i, c);
     }
 }

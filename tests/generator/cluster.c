@@ -1,6 +1,7 @@
 /* cluster: commands about the cluster and its database, leases, denials and the audit log. */
 #include "engine/cluster/limits.h"
 #include "proto/format.h"
+#include "proto/format_rules.h"
 #include "proto/record/order_id.h"
 #include "tests/generator/internal.h"
 
@@ -75,6 +76,42 @@ bool generator_recall(struct generator *g, uint64_t order, struct command *c)
     }
     keep_texts(g, o);
     return o->status != ORDER_PENDING_PAYMENT;
+}
+
+static void recall_user(struct generator *g, struct str sale, struct str user, struct command *c)
+{
+    /* Orders may still leave or come back in the batch that is being built. */
+    c->user_recall =
+        (struct command_user_recall){sale, user, g->index > 1 ? g->index - 1 : 1, 0, 0};
+    if (g->orders.sum_past != NULL) {
+        g->orders.sum_past(g->orders.context, &c->user_recall);
+    }
+}
+
+bool generator_recall_user(struct generator *g, uint64_t order, const struct command *needing,
+                           struct command *c)
+{
+    struct order_view o;
+    if (!format_has_rule(g->format, RULE_LIMITS_OUTLAST_RETENTION) || order == 0 ||
+        !read_order(g, order, &o)) {
+        return false;
+    }
+    keep_texts(g, &o);
+    bool hands_over =
+        needing->kind == COMMAND_ORDER_EXCHANGE && needing->order_exchange.user.len > 0;
+    struct str user = hands_over ? needing->order_exchange.user : o.user;
+    *c = (struct command){.kind = COMMAND_USER_RECALL, .scope = STR_LITERAL("sys")};
+    recall_user(g, o.sale, user, c);
+    return true;
+}
+
+void make_user_recall(struct generator *g, struct command *c)
+{
+    struct str sale = some_sale(g);
+    recall_user(g, sale, some_user(g), c);
+    if (one_in(g, 4)) {
+        c->user_recall.read_index = 1;
+    }
 }
 
 /* The order's row was changed by hand. Formats before 6 accept three such changes that engine_check then reports, and

@@ -39,6 +39,7 @@ static const struct {
     [COMMAND_PERSIST_ACK] = {.weight = 14, .make = make_ack},
     [COMMAND_DATABASE_SET] = {.weight = 1, .make = make_database},
     [COMMAND_ORDER_RECALL] = {.weight = 20, .make = make_recall},
+    [COMMAND_USER_RECALL] = {.weight = 2, .make = make_user_recall},
     [COMMAND_ORDERS_PRUNE] = {.weight = 1, .make = make_pruning},
     [COMMAND_DIGEST_MARK] = {.weight = 1},
     [COMMAND_LEASE_ACQUIRE] = {.weight = 5, .make = make_lease},

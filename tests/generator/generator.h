@@ -60,6 +60,8 @@ struct generator_orders {
                      uint64_t ids[static GENERATOR_ORDERS_MAX]);
     /* Reads an order, as a recall would bring it if it has left memory. Returns false if it is not known. */
     bool (*read)(void *context, uint64_t id, struct order_view *out);
+    /* Adds to the orders and units of the sale and the user that it names. NULL: they are 0. */
+    void (*sum_past)(void *context, struct command_user_recall *totals);
 };
 
 struct generator {
@@ -95,6 +97,10 @@ void generator_command(struct generator *g, enum command_kind kind, struct comma
 void generator_create_sku(struct generator *g, const char *sku, bool kit, struct command *c);
 /* Makes the recall of an order. Returns false if the order is in memory or not known. */
 bool generator_recall(struct generator *g, uint64_t order, struct command *c);
+/* Makes the recall of the user to whom a command would give the units of this order. Returns false if the order is not known,
+ * or the cluster recalls no users. */
+bool generator_recall_user(struct generator *g, uint64_t order, const struct command *needing,
+                           struct command *c);
 /* May write the order lines of a command in another way that means the same. */
 void generator_rephrase(struct generator *g, struct command *c);
 

@@ -176,6 +176,10 @@ static uint32_t make_with_recalls(struct generator *g, enum command_kind kind, s
                 count++;
             }
         }
+        bool takes_units = kind == COMMAND_ORDER_EXCHANGE || o.status == ORDER_EXPIRED;
+        if (count > 0 && takes_units && generator_recall_user(g, o.id, &c, &out[count])) {
+            count++;
+        }
     }
     out[count++] = c;
     return count;

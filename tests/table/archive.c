@@ -91,3 +91,21 @@ struct command_recall scenario_read_archive(struct scenario *s, uint64_t order)
     row.read_index = s->index;
     return row;
 }
+
+struct command_user_recall scenario_read_user(struct scenario *s, struct str sale, struct str user)
+{
+    static struct order_view in_memory;
+    struct command_user_recall totals = {.sale = sale, .user = user, .read_index = s->index};
+    for (int i = 0; i < s->archive_count; i++) {
+        const struct order_view *o = &s->archive[i].row.order;
+        if (o->status != ORDER_PAID || o->replaced_by != 0 || !str_equal(o->sale, sale) ||
+            !str_equal(o->user, user) || engine_get_order(s->engine, o->id, &in_memory)) {
+            continue;
+        }
+        totals.orders++;
+        for (uint32_t line = 0; line < o->lines_count; line++) {
+            totals.units += o->lines[line].quantity - o->lines[line].refunded;
+        }
+    }
+    return totals;
+}

@@ -497,6 +497,10 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         uint64_t number = (uint64_t)word_number(s, word_at(s, 1));
         c->orders_prune.before_index =
             word_at(s, 1)[0] == '$' ? order_id_index(number) + 1 : number;
+    } else if (strcmp(verb, "recall-user") == 0) {
+        c->kind = COMMAND_USER_RECALL;
+        c->user_recall = scenario_read_user(s, str_from(word_at(s, 1)), str_from(word_at(s, 2)));
+        c->user_recall.read_index = (uint64_t)word_option_number(s, "read", (int64_t)s->index);
     } else if (strcmp(verb, "recall") == 0) {
         read_recall(s, c);
     } else {

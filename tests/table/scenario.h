@@ -77,6 +77,8 @@ bool scenario_read_command(struct scenario *s, struct command *c);
 /* Takes new events into the archive. */
 void scenario_archive_events(struct scenario *s);
 /* The order as it is there now; ORDER_NONE: it is not. */
+/* The totals of the paid orders that only PostgreSQL would have. */
+struct command_user_recall scenario_read_user(struct scenario *s, struct str sale, struct str user);
 struct command_recall scenario_read_archive(struct scenario *s, uint64_t order);
 
 /* ---- expect.c ---- */

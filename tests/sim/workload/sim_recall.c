@@ -145,7 +145,29 @@ static uint32_t list_orders(void *context, uint32_t statuses, bool archived,
     return (uint32_t)count;
 }
 
+static void sum_past(void *context, struct command_user_recall *totals)
+{
+    static struct order_view o;
+    const struct generator *g = context;
+    const struct sim_rows *r = sim_machine_engine_rows;
+    for (size_t i = 0; r != NULL && i < r->count; i++) {
+        const struct sim_row_order *row = &r->rows[i].order;
+        if (r->rows[i].table != ROW_ORDER || !str_equal(str_from(row->user), totals->user) ||
+            !str_equal(str_from(row->sale), totals->sale) ||
+            engine_get_order(g->engine, row->id, &o)) {
+            continue;
+        }
+        read_row(g->engine, row, &o);
+        bool counts = o.status == ORDER_PAID && o.replaced_by == 0;
+        totals->orders += counts ? 1 : 0;
+        for (uint32_t line = 0; counts && line < o.lines_count; line++) {
+            totals->units += o.lines[line].quantity - o.lines[line].refunded;
+        }
+    }
+}
+
 struct generator_orders sim_recall_orders(struct generator *g)
 {
-    return (struct generator_orders){.context = g, .list = list_orders, .read = read_order};
+    return (struct generator_orders){
+        .context = g, .list = list_orders, .read = read_order, .sum_past = sum_past};
 }

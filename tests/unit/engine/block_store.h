@@ -7,7 +7,7 @@
 
 struct engine;
 
-#define BLOCK_STORE_TABLES 64
+#define BLOCK_STORE_TABLES 80
 
 struct stored_block {
     uint32_t size; /* 0: absent */

@@ -54,10 +54,15 @@ static void compare(const struct rank_tree *t, const struct item *items, const s
 {
     struct rank_sum sum = {0, 0};
     uint32_t first_slot = 0;
+    const struct rank_key end = {.sku = key->sku, .sale = key->sale + 1};
+    uint64_t small_units = 0; /* from the key to the end of its queue */
     for (uint32_t i = 1; i <= SLOTS; i++) {
         const struct item *x = &items[i];
         if (x->quantity == 0) {
             continue;
+        }
+        if (!precedes(&x->key, key) && precedes(&x->key, &end) && x->quantity <= quantity_max) {
+            small_units += x->quantity;
         }
         if (precedes(&x->key, key)) {
             sum.count++;
@@ -70,6 +75,7 @@ static void compare(const struct rank_tree *t, const struct item *items, const s
     struct rank_sum is = rank_tree_before(t, *key);
     assert_true(is.count == sum.count && is.units == sum.units);
     assert_int_equal(rank_tree_first(t, *key, quantity_max), first_slot);
+    assert_int_equal(rank_tree_units(t, *key, end, quantity_max), small_units);
 }
 
 static void test_tree_is_as_a_list(void **state)

@@ -415,15 +415,17 @@ void model_expire(struct model *m, int order)
     struct model_order *o = &m->orders[order];
     const struct command_sale *d = &m->sales[o->sale].now;
     model_set_status(m, order, ORDER_EXPIRED);
+    model_leftover_change_by_order(m, o, 1);
     model_order_ended(m, order);
     model_watch_stock(m);
     model_add_order_event(m, EVENT_ORDER_EXPIRED, order);
-    if (d->strikes_max == 0 || o->from_line) {
+    if (d->strikes_max == 0 || (o->from_line && !o->instant)) {
         return;
     }
     if (o->held || o->spared) {
         m->reached[PATH_STRIKE_SPARED]++;
     } else {
+        m->reached[PATH_INSTANT_TURN_STRIKE] += o->instant;
         model_strike(m, order);
     }
 }

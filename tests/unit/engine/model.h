@@ -30,6 +30,13 @@ struct model_slots {
     uint32_t free_count, used_max, live;
 };
 
+#define MODEL_ADDITIONS 8 /* as the engine's */
+
+struct model_addition {
+    uint64_t number;
+    int64_t time, before; /* so many units were free */
+};
+
 struct model_sku {
     struct str id;
     char title[TITLE_SIZE_MAX + 1];
@@ -44,7 +51,11 @@ struct model_sku {
     bool has_turns; /* those who wait for it may have theirs then: */
     int64_t turns;
     int64_t on_sale, kept, kept_until; /* when it was last nobody's turn, since format 6 */
-    bool has_parts;                    /* else it is its own only part */
+    int64_t kept_left;                 /* instead of kept_until, while the sale is paused */
+    struct model_addition additions[MODEL_ADDITIONS];
+    int additions_count;
+    bool never_offered; /* known only if it was created in format 7 */
+    bool has_parts;     /* else it is its own only part */
     uint32_t parts_count;
     int parts[SKU_PARTS_MAX];
     uint32_t takes[MODEL_SKUS_MAX]; /* units of each part in one unit of this SKU */
@@ -54,6 +65,9 @@ struct model_sale {
     struct command_sale now; /* ids point to the generator's constants */
     uint64_t version;
     bool paused, closed;
+    int64_t paused_at, paused_total; /* since format 7 */
+    uint64_t additions_at_closing;
+    uint64_t moved; /* the highest of its members that are gone */
     int64_t due;
     bool parked, retired;
     int64_t changed;
@@ -97,6 +111,9 @@ struct model_member {
     int64_t use_by, ends; /* of the right; 0: no end */
     uint64_t last_event;
     struct model_entry entry;
+    /* Its paid orders that are not in memory, since format 7. */
+    uint64_t past_orders, past_units, moved;
+    bool past_recalled;
 };
 
 #define MODEL_NOTES 1024 /* as the engine's: which orders share one shows */
@@ -112,7 +129,7 @@ struct model_note {
 struct model_order {
     uint64_t id;
     int sale, user;
-    bool rehearsed, from_line, exchanges_closed;
+    bool rehearsed, from_line, instant, exchanges_closed;
     bool has_turn;                /* while it is being placed: nobody is served before */
     bool yields;                  /* likewise: it leaves what any entry waits for */
     bool gone, keyless, was_free; /* keyless: it was recalled, or replaced another */
@@ -309,6 +326,7 @@ struct model {
     bool no_database;
     uint64_t forgotten; /* orders that left since */
     uint64_t pruned_before;
+    uint64_t additions;               /* of stock, since format 7 */
     uint64_t lost_after, lost_before; /* the indexes around all restores */
     struct model_slots order_slots, user_slots, member_slots, answer_slots, lease_slots;
     int about_sale, about_sku; /* of the command being applied */

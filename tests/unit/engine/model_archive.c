@@ -94,7 +94,12 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     if (m->order_slots.live == m->limits.orders_max) {
         return model_full(r, LIMIT_ORDERS);
     }
-    model_member_of(m, o->sale, o->user);
+    struct model_member *x = &m->members[model_member_of(m, o->sale, o->user)];
+    if (m->format >= 7 && o->status == ORDER_PAID) {
+        x->past_orders = x->past_units = 0;
+        x->past_recalled = false;
+        x->moved = m->index;
+    }
     o->gone = false;
     o->keyless = true;
     o->was_free = false; /* PostgreSQL does not tell */
@@ -114,6 +119,52 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     struct model_sale *s = &m->sales[o->sale];
     s->parked = s->parked || s->retired;
     s->retired = false;
+    return RESULT_OK;
+}
+
+static bool has_order(const struct model *m, int sale, bool gone)
+{
+    for (int i = 0; i < m->orders_count; i++) {
+        if (m->orders[i].sale == sale && m->orders[i].gone == gone) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool model_knows_past(const struct model *m, int sale, int user)
+{
+    int member = model_find_member(m, sale, user);
+    return m->format < 7 || m->no_database || !has_order(m, sale, true) ||
+           (member >= 0 && m->members[member].past_recalled);
+}
+
+enum result model_user_recall(struct model *m, const struct command *c, struct reply *r)
+{
+    int sale = model_find_sale(m, c->user_recall.sale);
+    if (m->format < 7 || m->no_database || sale < 0) {
+        return RESULT_INVALID;
+    }
+    int user = model_find_user(m, c->user_recall.user);
+    int member = model_find_member(m, sale, user);
+    if (!has_order(m, sale, false) || model_knows_past(m, sale, user)) {
+        return RESULT_OK;
+    }
+    if (m->sales[sale].moved > c->user_recall.read_index ||
+        (member >= 0 && m->members[member].moved > c->user_recall.read_index)) {
+        return RESULT_ARCHIVED;
+    }
+    if (m->users[user].slot == 0 && m->user_slots.live == m->limits.users_max) {
+        return model_full(r, LIMIT_USERS);
+    }
+    if (member < 0 && model_live_members(m) == m->limits.eligibilities_max) {
+        return model_full(r, LIMIT_ELIGIBILITIES);
+    }
+    struct model_member *x = &m->members[model_member_of(m, sale, user)];
+    x->past_orders = c->user_recall.orders;
+    x->past_units = c->user_recall.units;
+    x->past_recalled = true;
+    m->reached[PATH_USER_RECALLED]++;
     return RESULT_OK;
 }
 

@@ -191,6 +191,8 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
         return RESULT_OK;
     case COMMAND_ORDER_RECALL:
         return model_order_recall(m, c, r);
+    case COMMAND_USER_RECALL:
+        return model_user_recall(m, c, r);
     case COMMAND_DATABASE_SET:
         return model_database_set(m, c);
     case COMMAND_ORDERS_PRUNE:

@@ -40,7 +40,9 @@ enum result model_check_user(struct model *m, const struct model_order *o,
                              struct reply *r);
 enum result model_check_quantity(const struct model *m, const struct model_order *o, uint32_t line,
                                  const uint32_t *mention, struct reply *r);
-enum result model_check_limits(const struct model *m, const struct model_order *o,
+/* Whether the sale would take a replacement from the user of this order. */
+bool model_is_open_to(const struct model *m, const struct model_order *o);
+enum result model_check_limits(struct model *m, const struct model_order *o,
                                const struct model_order *replaced, struct reply *r);
 enum result model_check_stock(struct model *m, const struct model_order *o,
                               const struct model_order *replaced, const uint32_t *mention,
@@ -137,6 +139,9 @@ enum result model_refund_paid(struct model *m, int order, int64_t total, struct 
 /* Before the limit of what is remembered of refunds goes up. */
 void model_refunds_forget(struct model *m);
 /* model_archive.c */
+/* Whether the engine knows what the user has bought by orders that are not in memory. */
+bool model_knows_past(const struct model *m, int sale, int user);
+enum result model_user_recall(struct model *m, const struct command *c, struct reply *r);
 enum result model_order_recall(struct model *m, const struct command *c, struct reply *r);
 enum result model_database_set(struct model *m, const struct command *c);
 enum result model_orders_prune(struct model *m, const struct command *c);

@@ -151,32 +151,6 @@ static enum result describe_next(struct model *m, struct exchange *x, struct rep
     return RESULT_OK;
 }
 
-/* Limits apply only to what the user gets in addition. */
-static enum result check_user(struct model *m, const struct exchange *x, struct reply *r)
-{
-    const struct model_order *old = &m->orders[x->old], *o = &x->next;
-    bool same = !x->handed_over && model_order_units(o) == model_order_units(old);
-    int64_t price;
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        same = same && o->lines[i].quantity == units_held(old, o->lines[i].sku, &price);
-    }
-    if (same) {
-        return refuse(old, EXCHANGE_NO_CHANGE, r);
-    }
-    if ((x->by_buyer || x->handed_over) && model_user_denied(m, o->user)) {
-        r->expires_ms = m->users[o->user].until;
-        return RESULT_DENYLISTED;
-    }
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        if (o->lines[i].quantity > units_held(old, o->lines[i].sku, &price) &&
-            model_check_quantity(m, o, i, x->mention, r) != RESULT_OK) {
-            return RESULT_QUANTITY_LIMIT;
-        }
-    }
-    bool gets_more = x->handed_over || model_order_units(o) > model_order_units(old);
-    return gets_more ? model_check_limits(m, o, old, r) : RESULT_OK;
-}
-
 /* The two orders without the units that stay, which since format 6 are those of order lines that do not grow. */
 static void find_changes(const struct model *m, const struct exchange *x,
                          struct model_order both[static 2])
@@ -211,6 +185,115 @@ static int64_t price_of(const struct model *m, const struct model_order *o, bool
         }
     }
     return price;
+}
+
+/* The price of an order line, or today's if that is lower. */
+static int64_t lower_price(const struct model *m, const struct model_order *o, uint32_t line)
+{
+    const struct command_sale *d = &m->sales[o->sale].now;
+    int offer =
+        strcmp(d->currency, o->currency) == 0 ? model_offer_of(m, o->sale, o->lines[line].sku) : -1;
+    bool has_fallen = offer >= 0 && d->offers[offer].unit_price < o->lines[line].price;
+    return has_fallen ? d->offers[offer].unit_price : o->lines[line].price;
+}
+
+static int64_t lower_sum(const struct model *m, const struct model_order *o)
+{
+    int64_t sum = 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        sum += lower_price(m, o, i) * (o->lines[i].quantity - o->lines[i].refunded);
+    }
+    return sum;
+}
+
+static int64_t count_parts(const struct model *m, const struct model_order *o, bool only_free)
+{
+    int64_t parts = 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        for (int part = 0; part < m->skus_count && (!only_free || lower_price(m, o, i) == 0);
+             part++) {
+            parts += (int64_t)m->skus[o->lines[i].sku].takes[part] *
+                     (o->lines[i].quantity - o->lines[i].refunded);
+        }
+    }
+    return parts;
+}
+
+static bool adds_gifts(const struct model *m, const struct exchange *x)
+{
+    struct model_order both[2];
+    find_changes(m, x, both);
+    return count_parts(m, &both[1], true) > count_parts(m, &both[0], true);
+}
+
+/* Limits apply only to what the user gets in addition. */
+static enum result check_user(struct model *m, const struct exchange *x, struct reply *r)
+{
+    const struct model_order *old = &m->orders[x->old], *o = &x->next;
+    bool same = !x->handed_over && model_order_units(o) == model_order_units(old);
+    int64_t price;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        same = same && o->lines[i].quantity == units_held(old, o->lines[i].sku, &price);
+    }
+    if (same) {
+        return refuse(old, EXCHANGE_NO_CHANGE, r);
+    }
+    if (m->format >= 7 && x->by_buyer && adds_gifts(m, x) &&
+        (!model_is_open_to(m, o) || m->sales[o->sale].now.free_orders_wait)) {
+        m->reached[PATH_EXCHANGE_GIFTS]++;
+        r->detail = EXCHANGE_ADDS_GIFTS;
+        return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
+    if ((x->by_buyer || x->handed_over) && model_user_denied(m, o->user)) {
+        r->expires_ms = m->users[o->user].until;
+        return RESULT_DENYLISTED;
+    }
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        if (o->lines[i].quantity > units_held(old, o->lines[i].sku, &price) &&
+            model_check_quantity(m, o, i, x->mention, r) != RESULT_OK) {
+            return RESULT_QUANTITY_LIMIT;
+        }
+    }
+    bool gets_more = x->handed_over || model_order_units(o) > model_order_units(old);
+    enum result result = gets_more ? model_check_limits(m, o, old, r) : RESULT_OK;
+    r->order = result == RESULT_ARCHIVED ? old->id : r->order;
+    return result;
+}
+
+static int64_t value_of(const struct model *m, const struct exchange *x, int64_t price)
+{
+    return model_paid_for(&m->orders[x->first], model_credit_for(&m->orders[x->old], price));
+}
+
+/* Since format 7, refunds and discounts count. */
+struct money {
+    int64_t refunded; /* of the price of the units that are given up */
+    int64_t unpaid;   /* of the new units */
+};
+
+static struct money count_money(const struct model *m, const struct exchange *x)
+{
+    struct model_order both[2];
+    if (m->format < 7 || !x->paid) {
+        return (struct money){0, 0};
+    }
+    find_changes(m, x, both);
+    const struct model_order *first = &m->orders[x->first];
+    int64_t given = price_of(m, &both[0], false), taken = price_of(m, &both[1], true);
+    int64_t paid = value_of(m, x, given);
+    int64_t staying = lower_sum(m, &m->orders[x->old]) - lower_sum(m, &both[0]);
+    int64_t held = first->amount - first->refunded - value_of(m, x, staying);
+    held = held < 0 ? 0 : held > paid ? paid : held;
+    int64_t worth = value_of(m, x, lower_sum(m, &both[0]));
+    worth = held > worth ? held : worth;
+    struct money money = {paid - worth, 0};
+    if (x->by_buyer && count_parts(m, &both[1], false) > count_parts(m, &both[0], false)) {
+        money.unpaid = taken - held;
+    } else if (money.refunded > 0 && taken != price_of(m, &both[0], true)) {
+        money.unpaid =
+            taken > given ? taken - given + money.refunded : value_of(m, x, taken) - worth;
+    }
+    return money;
 }
 
 /* One SKU grows and one shrinks, by no fewer parts in all and of one kind. */
@@ -284,10 +367,13 @@ static void take_over_prices(const struct model *m, struct exchange *x)
     }
 }
 
-static enum result check_price(const struct model *m, const struct exchange *x, struct reply *r)
+static enum result check_price(struct model *m, const struct exchange *x, struct reply *r)
 {
     int64_t more = is_even(m, x) ? 0 : model_goods(&x->next) - x->held_price;
-    more = profit_of(m, x) > 0 ? profit_of(m, x) : more;
+    int64_t unpaid = count_money(m, x).unpaid, profit = profit_of(m, x);
+    m->reached[PATH_EXCHANGE_MONEY_GONE] += unpaid > profit;
+    profit = unpaid > profit ? unpaid : profit;
+    more = profit > 0 ? profit : more;
     bool unpaid_part = x->paid && more > 0 && !x->command->order_exchange.waive_difference;
     if (unpaid_part || (x->by_buyer && more != 0)) {
         r->amount = more;
@@ -298,7 +384,7 @@ static enum result check_price(const struct model *m, const struct exchange *x, 
 }
 
 /* The difference for which the exchange would be refused if it were not waived. */
-static int64_t waived_sum(const struct model *m, const struct exchange *x)
+static int64_t waived_sum(struct model *m, const struct exchange *x)
 {
     struct command strict = *x->command;
     struct exchange without = *x;
@@ -352,6 +438,14 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     const struct command *c = x->command;
     struct model_order *old = &m->orders[x->old], *first = &m->orders[x->first];
     int64_t credit = model_credit_for(old, x->held_price);
+    int64_t refunded = count_money(m, x).refunded;
+    struct model_units released = {0}, taken = {0};
+    model_units_add_order(m, &released, &x->kept);
+    model_units_add_order(m, &taken, &x->next);
+    for (int part = 0; part < m->skus_count; part++) {
+        released.of[part] -= taken.of[part];
+    }
+    model_leftover_change(m, old->sale, &released, 1);
     bool even = is_even(m, x);
     if (even) {
         take_over_prices(m, x);
@@ -385,9 +479,10 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     model_order_reply(o, r);
     r->created_ms = r->pay_by_ms = m->time;
     r->token = first->id;
-    if (credit > needed && !even) {
-        r->refunded_amount = model_refund_money(m, x->first, model_paid_for(first, credit - needed),
-                                                c, STR_LITERAL("exchange"));
+    if (credit > needed && !even && model_paid_for(first, credit - needed) > refunded) {
+        r->refunded_amount =
+            model_refund_money(m, x->first, model_paid_for(first, credit - needed) - refunded, c,
+                               STR_LITERAL("exchange"));
     }
     m->reached[PATH_EXCHANGE_HANDED_OVER] += x->handed_over;
     m->reached[PATH_EXCHANGE_AGAIN] += first != old;

@@ -39,10 +39,13 @@ void model_set_extras(struct model_order *o, const struct extras *x)
 bool model_is_outdated(const struct model *m, const struct command *c, uint64_t paid)
 {
     uint64_t id = c->payment.order, since = c->payment.order_version;
+    uint64_t inherited = 0;
     for (int at; since != 0 && (at = model_find_order(m, id)) >= 0; since = 1) {
-        if (m->orders[at].extras_version > since) {
+        uint64_t version = m->orders[at].extras_version;
+        if (version > since && version != inherited) {
             return true;
         }
+        inherited = m->format >= 7 ? version : 0;
         id = id != paid ? m->orders[at].replaced_by : 0;
     }
     return false;

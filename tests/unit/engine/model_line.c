@@ -87,6 +87,7 @@ static void note_on_sale(struct model *m, int part, struct model_turn t)
     m->skus[part].on_sale = model_available(m, part);
     m->skus[part].kept = t.units;
     m->skus[part].kept_until = t.until;
+    m->skus[part].kept_left = t.paused ? t.until - m->time : 0;
 }
 
 /* Somebody waits for its parts whose sale goes on, or may. Older formats know only the first part. */
@@ -98,7 +99,7 @@ static void wake(struct model *m, int sku)
             continue;
         }
         if (!m->skus[part].has_turns) {
-            note_on_sale(m, part, (struct model_turn){-1, -1, 0, 0});
+            note_on_sale(m, part, (struct model_turn){.member = -1, .kept_for = -1});
         }
         m->skus[part].has_turns = true;
         m->skus[part].turns = m->time;
@@ -455,7 +456,7 @@ static int64_t next_look(const struct model *m, int part, struct model_turn t)
     if (m->format < 6) {
         return find_older_turn(m, part).next;
     }
-    int64_t next = t.kept_for >= 0 ? t.until : INT64_MAX;
+    int64_t next = t.kept_for >= 0 && !t.paused ? t.until : INT64_MAX;
     for (int i = 0; i < m->members_count; i++) {
         const struct command_sale *d = &m->sales[m->members[i].sale].now;
         int64_t change = m->time < d->opens_ms ? d->opens_ms : d->closes_ms;
@@ -533,6 +534,7 @@ static void take_turn(struct model *m, int member)
     o.lines[0].sku = x->entry.sku;
     o.lines[0].quantity = x->entry.quantity;
     o.from_line = o.has_turn = o.keyless = true;
+    o.instant = m->format >= 7 && !x->entry.in_draw && x->entry.rank >> 12 == m->index;
     uint64_t id = model_place_turn(m, &o);
     end_entry(m, member, id != 0 ? ENTRY_ORDERED : ENTRY_OVER);
     x->entry.order = id;
@@ -561,6 +563,7 @@ void model_end_batch(struct model *m, uint32_t commands)
         if (m->format >= 6) {
             m->reached[PATH_LINE_KEPT_NEW] += t.kept_for >= 0;
             m->reached[PATH_LINE_KEPT_SOME] += t.kept_for >= 0 && t.units < model_available(m, sku);
+            m->reached[PATH_LINE_KEPT_PAUSED] += t.paused;
             note_on_sale(m, sku, t);
         } else if (m->skus[sku].has_turns) {
             note_keeping(m, sku, t.kept_for);

@@ -36,6 +36,9 @@ static int find_unpaid(struct model *m, uint64_t id, struct str user, bool given
 
 void model_give_up(struct model *m, int order, const struct command *c)
 {
+    if (m->orders[order].status != ORDER_EXPIRED) { /* a rehearsal is being cleared */
+        model_leftover_change_by_order(m, &m->orders[order], 1);
+    }
     model_set_status(m, order, ORDER_CANCELLED);
     model_order_ended(m, order);
     model_watch_stock(m);
@@ -62,7 +65,15 @@ void model_place_instead(struct model *m, int old, struct model_order *o, const 
         }
     }
     was->replaced_by = model_next_id(m, o->user);
+    if (m->format >= 7) {
+        o->version = was->version;
+        o->extras_version = was->extras_version;
+        o->had_extras = was->extras_version != 0;
+        m->reached[PATH_VERSION_CONTINUED] += o->had_extras;
+    }
+    o->instant = was->instant;
     model_give_up(m, old, c);
+    model_leftover_change_by_order(m, o, -1);
     o->replaces = was->id;
     o->exchanges_closed = was->exchanges_closed;
     o->keyless = true;
@@ -132,6 +143,12 @@ enum result model_order_cancel(struct model *m, const struct command *c, struct 
         return refusal;
     }
     const struct model_order *was = &m->orders[old];
+    if (m->format >= 7 && was->status == ORDER_PAID && was->exchanges_closed &&
+        model_sender(c).len > 0) {
+        model_order_reply(was, r);
+        r->detail = CANCEL_ORDER_CLOSED;
+        return RESULT_ORDER_NOT_CANCELLABLE;
+    }
     bool shop_ends_it = model_sender(c).len == 0 && c->order_cancel.lines_count == 0;
     if (!shop_ends_it && model_check_not_held(was, r) != RESULT_OK) {
         return RESULT_PAYMENT_PENDING;

@@ -74,24 +74,39 @@ enum result model_check_quantity(const struct model *m, const struct model_order
     return RESULT_QUANTITY_LIMIT;
 }
 
-enum result model_check_limits(const struct model *m, const struct model_order *o,
+bool model_is_open_to(const struct model *m, const struct model_order *o)
+{
+    return model_sells(m, o->sale) && may_order(m, o, true) && !model_user_denied(m, o->user);
+}
+
+enum result model_check_limits(struct model *m, const struct model_order *o,
                                const struct model_order *replaced, struct reply *r)
 {
     const struct command_sale *d = &m->sales[o->sale].now;
     bool own = replaced != NULL && replaced->user == o->user;
-    if (model_member_orders(m, o->sale, o->user) + (own ? 0 : 1) > d->orders_per_user_max) {
+    if (!model_knows_past(m, o->sale, o->user)) {
+        m->reached[PATH_USER_WANTED]++;
+        r->detail = ARCHIVED_USER;
+        return RESULT_ARCHIVED;
+    }
+    int member = model_find_member(m, o->sale, o->user);
+    uint64_t past_orders = member >= 0 ? m->members[member].past_orders : 0;
+    uint64_t past_units = member >= 0 ? m->members[member].past_units : 0;
+    m->reached[PATH_PAST_COUNTED] += past_orders > 0;
+    if (past_orders + model_member_orders(m, o->sale, o->user) + (own ? 0 : 1) >
+        d->orders_per_user_max) {
         r->detail = d->orders_per_user_max;
         r->line = m->format >= 2 ? USER_LIMIT_ORDERS : USER_LIMIT_NONE;
         name_unpaid(m, o, replaced, r);
         return RESULT_ORDER_LIMIT_REACHED;
     }
-    uint32_t units =
-        model_member_units(m, o->sale, o->user) - (own ? model_order_units(replaced) : 0);
+    uint64_t units = past_units + model_member_units(m, o->sale, o->user) -
+                     (own ? model_order_units(replaced) : 0);
     if (d->units_per_user_max != 0 && units + model_order_units(o) > d->units_per_user_max) {
         bool left = m->format >= 2 && units < d->units_per_user_max;
         r->detail = d->units_per_user_max;
         r->line = m->format >= 2 ? USER_LIMIT_UNITS : USER_LIMIT_NONE;
-        r->amount = left ? d->units_per_user_max - units : 0;
+        r->amount = left ? (int64_t)(d->units_per_user_max - units) : 0;
         name_unpaid(m, o, replaced, r);
         return RESULT_ORDER_LIMIT_REACHED;
     }
@@ -130,8 +145,8 @@ static enum result check_price(const struct model *m, const struct model_order *
 }
 
 /* The units of a part that an order can get besides those that it holds. */
-static int64_t free_for(const struct model *m, const struct model_order *o, int part,
-                        int64_t allowance)
+static int64_t free_for(const struct model *m, const struct model_order *o,
+                        const struct model_order *replaced, int part, int64_t allowance)
 {
     int64_t all = model_available(m, part) + allowance;
     int64_t free = o->has_turn ? all : model_left_by_entries(m, part, all);
@@ -139,11 +154,15 @@ static int64_t free_for(const struct model *m, const struct model_order *o, int 
     if (awaited > 0 && free > model_available(m, part) - awaited) {
         free = model_available(m, part) - awaited;
     }
+    if (o->yields && free > model_left_by_sales(m, o, replaced, part) + allowance) {
+        free = model_left_by_sales(m, o, replaced, part) + allowance;
+    }
     return free < 0 ? 0 : free;
 }
 
 /* How many units of the SKU of this order line could be ordered alone. */
-static int64_t can_be_ordered(const struct model *m, const struct model_order *o, uint32_t line,
+static int64_t can_be_ordered(const struct model *m, const struct model_order *o,
+                              const struct model_order *replaced, uint32_t line,
                               const struct model_units *held)
 {
     int sku = o->lines[line].sku;
@@ -151,7 +170,7 @@ static int64_t can_be_ordered(const struct model *m, const struct model_order *o
     int64_t units = INT64_MAX;
     for (uint32_t i = 0; i < m->skus[sku].parts_count; i++) {
         int part = m->skus[sku].parts[i];
-        int64_t free = free_for(m, o, part, model_allowance(m, &alone, part));
+        int64_t free = free_for(m, o, replaced, part, model_allowance(m, &alone, part));
         int64_t made = model_makes(m, sku, part, free + held->of[part]);
         units = made < units ? made : units;
     }
@@ -172,7 +191,8 @@ enum result model_check_stock(struct model *m, const struct model_order *o,
         const struct model_sku *s = &m->skus[o->lines[line].sku];
         for (uint32_t i = 0; i < s->parts_count; i++) {
             int part = s->parts[i];
-            int64_t free = held.of[part] + free_for(m, o, part, model_allowance(m, o, part));
+            int64_t free =
+                held.of[part] + free_for(m, o, replaced, part, model_allowance(m, o, part));
             if (wanted.of[part] <= free) {
                 m->reached[PATH_PARTS_OVERSOLD] +=
                     s->has_parts && wanted.of[part] > held.of[part] + model_available(m, part);
@@ -184,7 +204,7 @@ enum result model_check_stock(struct model *m, const struct model_order *o,
             m->about_sku = o->lines[line].sku;
             r->line = mention[line];
             r->flags |= m->sales[o->sale].now.figures_hidden ? REPLY_AVAILABLE_HIDDEN : 0;
-            r->available = can_be_ordered(m, o, line, &held);
+            r->available = can_be_ordered(m, o, replaced, line, &held);
             name_unpaid(m, o, replaced, r);
             return RESULT_SOLD_OUT;
         }
@@ -258,7 +278,7 @@ int model_store_order(struct model *m, struct model_order *o)
     o->slot = model_slot_take(&m->order_slots);
     o->status = ORDER_PENDING_PAYMENT;
     o->rehearsed = m->sales[o->sale].now.rehearsal;
-    o->version = 1;
+    o->version = o->version != 0 ? o->version : 1;
     o->created = o->changed = m->time;
     if (o->pay_by == 0) {
         const struct command_sale *d = &m->sales[o->sale].now;

@@ -80,6 +80,17 @@ int64_t model_credit_for(const struct model_order *o, int64_t price);
 /* The price less its share of the order's discounts. */
 int64_t model_paid_for(const struct model_order *o, int64_t price);
 
+/* ---- model_leftover.c ---- */
+
+/* Units are about to be added. */
+void model_note_addition(struct model *m, int part);
+/* An order of the sale releases these units (sign 1), or takes them (-1). */
+void model_leftover_change(struct model *m, int sale, const struct model_units *units, int sign);
+void model_leftover_change_by_order(struct model *m, const struct model_order *o, int sign);
+/* The free units of a part that other sales leave to a buyer's exchange or a late payment. */
+int64_t model_left_by_sales(const struct model *m, const struct model_order *o,
+                            const struct model_order *replaced, int part);
+
 /* ---- model_retire.c ---- */
 
 /* Returns false when nothing is due. */
@@ -111,10 +122,13 @@ struct model_turn {
     int member, kept_for; /* whose turn it is, or else for whom units are kept; -1: nobody */
     int64_t units, until; /* that are kept */
     int64_t spare;        /* what others can take then */
+    bool paused;
 };
 struct model_turn model_find_turn(const struct model *m, int part);
 /* What a buyer's own exchange must leave. */
 int64_t model_units_awaited(const struct model *m, int part);
+/* How long the sale has been paused since its opening. */
+int64_t model_paused_total(const struct model *m, int sale);
 /* Whether the sale is open, published, and drawn if it is a draw. */
 bool model_sells(const struct model *m, int sale);
 

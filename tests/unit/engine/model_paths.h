@@ -56,6 +56,16 @@
     X(LINE_KEPT_SOME, "line: some units kept")                                                     \
     X(KIT_TURN, "line: turn of a kit")                                                             \
     X(DRAW_CONTESTED, "draw: contested")                                                           \
+    X(LINE_KEPT_PAUSED, "line: kept during a pause")                                               \
+    X(INSTANT_TURN_STRIKE, "line: strike without waiting")                                         \
+    X(VERSION_CONTINUED, "extras: version continued")                                              \
+    X(EXCHANGE_MONEY_GONE, "exchange: money gone")                                                 \
+    X(EXCHANGE_GIFTS, "exchange: gifts refused")                                                   \
+    X(ADDITIONS_MERGED, "leftover: additions merged")                                              \
+    X(LEFTOVER_EXCEEDED, "leftover: exceeded")                                                     \
+    X(USER_WANTED, "past: wanted")                                                                 \
+    X(USER_RECALLED, "past: recalled")                                                             \
+    X(PAST_COUNTED, "past: counted")                                                               \
     X(FORMAT_REFUSED, "needs format 5")
 
 #define MODEL_PATH(name, text) PATH_##name,

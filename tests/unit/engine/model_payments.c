@@ -437,6 +437,10 @@ static bool passes_nobody(struct model *m, const struct model_order *o)
         if (sells && wanted.of[part] > model_left_by_entries(m, part, free)) {
             return false;
         }
+        if (wanted.of[part] > model_left_by_sales(m, o, NULL, part) + model_allowance(m, o, part)) {
+            m->reached[PATH_LEFTOVER_EXCEEDED] += wanted.of[part] <= free;
+            return false;
+        }
         int64_t awaited = sells ? 0 : model_units_awaited(m, part);
         if (awaited > 0 && wanted.of[part] + awaited > model_available(m, part)) {
             return false;
@@ -573,6 +577,13 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         refusal = RESULT_ORDER_NOT_PAYABLE;
         accepted = false;
     }
+    if (refusal == RESULT_OK && expired && !sent_in_time &&
+        m->sales[o->sale].now.late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE &&
+        !model_knows_past(m, o->sale, o->user)) {
+        r->order = o->id;
+        r->detail = ARCHIVED_USER;
+        return RESULT_ARCHIVED;
+    }
     if (refunded > 0 && !model_room_beside_margin(m, m->format >= 3 ? 4 : 3)) {
         return RESULT_BACKLOG_FULL;
     }
@@ -604,6 +615,9 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     }
     if (refusal == RESULT_OK) {
         take_extras(m, o, c);
+        if (accepted && expired) {
+            model_leftover_change_by_order(m, o, -1);
+        }
         model_set_status(m, order, accepted ? ORDER_PAID : ORDER_REFUND_DUE);
         o->payment = m->format >= 2 ? c->key : o->payment;
         o->row_payment = c->key;

@@ -169,6 +169,11 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
     if (gone.count > 0 && !p->were_gone) {
         model_note_write_off(m, order, p->units, p->whole);
     }
+    struct model_units restocked = {0};
+    for (uint32_t i = 0; paid && c->order_refund.restock && i < o->lines_count; i++) {
+        model_units_add(m, &restocked, o->lines[i].sku, p->units[i]);
+    }
+    model_leftover_change(m, o->sale, &restocked, 1);
     o->restorable = m->format >= 5;
     for (int i = 0; p->were_gone && i < gone.count; i++) {
         m->skus[gone.skus[i]].received -= gone.of[gone.skus[i]];
@@ -436,6 +441,7 @@ bool model_restock_rehearsed(struct model *m, int order, const struct command *c
     }
     for (int i = 0; i < parts.count; i++) {
         int part = parts.skus[i];
+        model_note_addition(m, part);
         m->skus[part].received += parts.of[part];
         model_watch_stock(m);
         model_add_entry(m, c, part, STOCK_REFUND, parts.of[part], nobody, reason)->stock.order =

@@ -90,6 +90,12 @@ static void retire_order(struct model *m, int order)
         return;
     }
     o->gone = true;
+    if (m->format >= 7 && o->status == ORDER_PAID && !model_was_exchanged(o)) {
+        struct model_member *x = &m->members[model_find_member(m, o->sale, o->user)];
+        x->past_orders++;
+        x->past_units += model_order_units(o);
+        x->moved = m->index;
+    }
     m->forgotten += m->no_database ? 1 : 0;
     if (o->keyless) {
         model_note_of(m, o->id)->left = m->index;
@@ -138,6 +144,7 @@ static void retire_sale(struct model *m, int sale)
             }
             model_entry_forget(m, i);
             x->gone = true;
+            s->moved = x->moved > s->moved ? x->moved : s->moved;
             x->use_by = x->ends = 0;
             model_slot_give(&m->member_slots, x->slot);
             model_user_sync(m, x->user);

@@ -178,7 +178,16 @@ static void allow_overselling(struct model *m, int sku, uint32_t allowance)
     for (int i = 0; i < m->skus_count; i++) {
         uint32_t units = allowance * (i == sku ? 1 : m->skus[sku].takes[i]);
         m->skus[i].allowance = units > m->skus[i].allowance ? units : m->skus[i].allowance;
+        m->skus[i].never_offered = m->skus[i].never_offered && m->skus[sku].takes[i] == 0;
     }
+}
+
+static void set_paused(struct model *m, int sale, bool paused)
+{
+    struct model_sale *s = &m->sales[sale];
+    s->paused_total = model_paused_total(m, sale);
+    s->paused_at = paused && m->format >= 7 ? m->time : 0;
+    s->paused = paused;
 }
 
 enum result model_sale_put(struct model *m, const struct command *c, struct reply *r)
@@ -240,6 +249,7 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
         model_look_at_sale(m, sale);
     }
     s->closed = false;
+    s->paused_total = s->now.opens_ms == d->opens_ms ? s->paused_total : 0;
     s->now = *d;
     if (other_draw) {
         begin_draw(s);
@@ -340,7 +350,7 @@ enum result model_sale_clear(struct model *m, const struct command *c, struct re
         return RESULT_BACKLOG_FULL;
     }
     if (r->sale_phase != SALE_CLOSED && r->sale_phase != SALE_PAUSED) {
-        s->paused = true;
+        set_paused(m, sale, true);
         model_change_state(m, sale, c, c->sale_control.by);
     }
     for (int i = 0; i < m->answers_count; i++) {
@@ -387,7 +397,11 @@ enum result model_sale_control(struct model *m, const struct command *c, struct 
     bool pause = c->kind == COMMAND_SALE_PAUSE;
     if (closes ? !closed : s->paused != pause) {
         s->closed = closes;
-        s->paused = closes ? s->paused : pause;
+        if (closes) {
+            s->additions_at_closing = m->additions;
+        } else {
+            set_paused(m, sale, pause);
+        }
         model_change_state(m, sale, c, c->sale_control.by);
     }
     sale_reply(m, sale, r);

@@ -30,6 +30,7 @@ enum result model_sku_put(struct model *m, const struct command *c, struct reply
         m->skus[sku] = (struct model_sku){.id = c->sku_put.sku, .version = 1};
         model_set_parts(m, sku, &c->sku_put.parts);
         m->skus[sku].level = m->format >= 2 ? 2 : 0;
+        m->skus[sku].never_offered = m->format >= 7;
         m->skus[sku].low_units = c->sku_put.low_units;
         strcpy(m->skus[sku].title, title);
     } else if (strcmp(m->skus[sku].title, title) != 0 ||
@@ -79,6 +80,9 @@ static enum result change_stock(struct model *m, const struct command *c, int sk
     }
     if (!model_room_beside_margin(m, 1)) {
         return RESULT_BACKLOG_FULL;
+    }
+    if (delta > 0) {
+        model_note_addition(m, sku);
     }
     m->skus[sku].received += delta;
     model_watch_stock(m);

@@ -11,11 +11,17 @@ static const struct command_sale *terms_of(const struct model *m, int member)
     return &m->sales[m->members[member].sale].now;
 }
 
-static int64_t wanted(const struct model *m, int member, int part)
+/* With or without a rank. */
+static int64_t asked_for(const struct model *m, int member, int part)
 {
     const struct model_member *x = &m->members[member];
-    bool waits = !x->gone && x->entry.state == ENTRY_WAITING && x->entry.ranked;
+    bool waits = !x->gone && x->entry.state == ENTRY_WAITING;
     return waits ? (int64_t)x->entry.quantity * m->skus[x->entry.sku].takes[part] : 0;
+}
+
+static int64_t wanted(const struct model *m, int member, int part)
+{
+    return m->members[member].entry.ranked ? asked_for(m, member, part) : 0;
 }
 
 static bool is_undrawn(const struct model *m, int sale)
@@ -26,6 +32,22 @@ static bool is_undrawn(const struct model *m, int sale)
 bool model_sells(const struct model *m, int sale)
 {
     return model_phase(m, sale) == SALE_OPEN && !m->sales[sale].now.draft && !is_undrawn(m, sale);
+}
+
+int64_t model_paused_total(const struct model *m, int sale)
+{
+    const struct model_sale *s = &m->sales[sale];
+    int64_t present =
+        s->paused_at != 0 ? smaller(m->time - s->paused_at, m->time - s->now.opens_ms) : 0;
+    return s->paused_total + (present > 0 ? present : 0);
+}
+
+/* Only a pause of format 7 keeps it from selling. */
+static bool stands_still(const struct model *m, int sale)
+{
+    const struct model_sale *s = &m->sales[sale];
+    return model_phase(m, sale) == SALE_PAUSED && s->paused_at != 0 && m->time >= s->now.opens_ms &&
+           !s->now.draft && !is_undrawn(m, sale);
 }
 
 static bool is_served(const struct model *m, int member)
@@ -58,7 +80,7 @@ static bool has_enough(const struct model *m, int member, bool with_unpaid)
 {
     bool enough = model_offer_of(m, m->members[member].sale, m->members[member].entry.sku) >= 0;
     for (int part = 0; enough && part < m->skus_count; part++) {
-        int64_t units = wanted(m, member, part);
+        int64_t units = asked_for(m, member, part);
         enough = units == 0 ||
                  units <= free_for(m, member, part) + (with_unpaid ? model_reserved(m, part) : 0);
     }
@@ -67,36 +89,40 @@ static bool has_enough(const struct model *m, int member, bool with_unpaid)
 
 static struct model_turn keep_in_sale(const struct model *m, int sale, int part)
 {
-    const struct model_turn none = {-1, -1, 0, 0};
+    const struct model_turn none = {.member = -1, .kept_for = -1};
     const struct command_sale *d = &m->sales[sale].now;
+    bool paused = stands_still(m, sale);
     int first = -1;
     for (int i = 0; d->line_hold_ms != 0 && i < m->members_count; i++) {
-        if (m->members[i].sale == sale && wanted(m, i, part) > 0 && is_served(m, i) &&
+        if (m->members[i].sale == sale && wanted(m, i, part) > 0 && (paused || is_served(m, i)) &&
             has_enough(m, i, true) && is_earlier(m, i, first)) {
             first = i;
         }
     }
-    if (first < 0 ||
-        (m->skus[m->members[first].entry.sku].parts_count == 1 && has_enough(m, first, false))) {
+    if (first < 0 || (!paused && m->skus[m->members[first].entry.sku].parts_count == 1 &&
+                      has_enough(m, first, false))) {
         return none;
     }
     const struct model_sku *s = &m->skus[part];
     int64_t hold = (int64_t)d->line_hold_ms;
-    int64_t units = smaller(wanted(m, first, part), free_for(m, first, part));
-    int64_t until = d->opens_ms + hold;
+    int64_t free = free_for(m, first, part), units = free;
+    int64_t until = d->opens_ms + model_paused_total(m, sale) + hold;
     if (m->members[first].entry.entered >= d->opens_ms || m->time >= until) {
-        bool runs = m->time < s->kept_until;
+        int64_t last_until = s->kept_left > 0 ? m->time + s->kept_left : s->kept_until;
+        bool runs = m->time < last_until;
         int64_t returned = model_available(m, part) - s->on_sale;
         units = smaller(units, (returned > 0 ? returned : 0) + (runs ? s->kept : 0));
-        until = runs ? smaller(s->kept_until, m->time + hold) : m->time + hold;
+        until = runs ? smaller(last_until, m->time + hold) : m->time + hold;
     }
-    const struct model_turn kept = {-1, first, units, until, free_for(m, first, part) - units};
-    return units > 0 && until < d->closes_ms ? kept : none;
+    int64_t needed = smaller(units, wanted(m, first, part));
+    const struct model_turn kept = {-1,    first,         paused ? units : needed,
+                                    until, free - needed, paused};
+    return needed > 0 && (paused || until < d->closes_ms) ? kept : none;
 }
 
 static struct model_turn keep(const struct model *m, int part, int last_sale)
 {
-    struct model_turn t = {-1, -1, 0, 0};
+    struct model_turn t = {.member = -1, .kept_for = -1};
     for (int sale = 0; sale <= last_sale && t.kept_for < 0; sale++) {
         t = keep_in_sale(m, sale, part);
     }
@@ -138,7 +164,7 @@ struct model_turn model_find_turn(const struct model *m, int part)
     while (first_rival(m, m->members[member].entry.sku) != member) {
         member = first_rival(m, m->members[member].entry.sku);
     }
-    return (struct model_turn){member, -1, 0, 0};
+    return (struct model_turn){.member = member, .kept_for = -1};
 }
 
 /* Whether any entry for the same SKU in the same sale could be filled. */
@@ -159,6 +185,11 @@ int64_t model_units_awaited(const struct model *m, int part)
     for (int i = 0; i < m->members_count; i++) {
         const struct model_member *x = &m->members[i];
         if (x->gone || model_phase(m, x->sale) == SALE_CLOSED) {
+            continue;
+        }
+        if (m->format >= 7) {
+            units +=
+                asked_for(m, i, part) > 0 && has_enough(m, i, true) ? asked_for(m, i, part) : 0;
             continue;
         }
         if (!is_undrawn(m, x->sale)) {

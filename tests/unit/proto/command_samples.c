@@ -231,6 +231,10 @@ struct command command_sample(enum command_kind kind)
     case COMMAND_ORDERS_PRUNE:
         c.orders_prune.before_index = 4711;
         break;
+    case COMMAND_USER_RECALL:
+        c.user_recall =
+            (struct command_user_recall){STR_LITERAL("drop"), STR_LITERAL("ann"), 99, 2, 5};
+        break;
     case COMMAND_ORDER_RECALL:
         c.order_recall = (struct command_recall){
             .read_index = 99,

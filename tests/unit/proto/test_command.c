@@ -596,7 +596,8 @@ static void test_every_command_has_its_format(void **state)
                                              : kind <= COMMAND_PAYMENT_REFUNDED ? 2
                                              : kind <= COMMAND_ORDER_DESCRIBE   ? 3
                                              : kind <= COMMAND_PAGE_SET         ? 4
-                                                                                : 5);
+                                             : kind <= COMMAND_PAYMENT_PROGRESS ? 5
+                                                                                : 7);
     }
     struct command c = command_sample(COMMAND_ORDER_PLACE);
     c.order_place.user = STR_LITERAL("o'neil@m\xC3\xBCller.example");

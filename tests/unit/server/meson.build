@@ -28,7 +28,7 @@ test('read-requests',
   suite: 'unit', timeout: 60)
 # The part alone: state, queue and archive are played.
 test('recalls',
-  executable('test_recalls', 'test_recalls.c', files('../../../server/group/recalls.c'),
+  executable('test_recalls', 'test_recalls.c', files('../../../server/group/recalls.c', '../../../server/group/user_totals.c'),
     dependencies: [proto, base, libuv, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)
 # Reads of orders with the real state: PostgreSQL is played.

@@ -80,6 +80,32 @@ void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted, bool 
     asked.ctx = ctx;
 }
 
+uint32_t engine_shards(const struct engine *e)
+{
+    (void)e;
+    return 1;
+}
+
+struct wanted_user engine_wanted_user(const struct engine *e)
+{
+    (void)e;
+    return (struct wanted_user){STR_LITERAL("s"), STR_LITERAL("u")};
+}
+
+void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,
+                         void *ctx)
+{
+    (void)a;
+    assert_true(str_equal(list->filter->sale, STR_LITERAL("s")));
+    assert_true(str_equal(list->filter->user, STR_LITERAL("u")));
+    assert_int_equal(list->filter->statuses, 1u << ORDER_PAID);
+    assert_int_equal(list->persisted, 1);
+    asked.count++;
+    asked.order = list->filter->before;
+    asked.cb = cb;
+    asked.ctx = ctx;
+}
+
 void archive_answer_free(struct archive_answer *answer)
 {
     free(answer);
@@ -163,6 +189,47 @@ static void apply(struct fixture *f, enum result result, uint32_t detail)
     proposed.work->outcomes[0].status = HOLDFAST__STATUS__STATUS_OK;
     reply_encode(&reply, proposed.work->outcomes[0].reply);
     assert_true(recalls_answered(f->recalls, proposed.work));
+}
+
+/* A page of a user's orders. Each has three units, of which one was refunded. */
+static void answer_page(uint64_t id, uint64_t replaced_by, uint64_t complete_from)
+{
+    struct archive_answer *a = calloc(1, sizeof *a + sizeof a->orders[0]);
+    CHECK(a != NULL);
+    a->count = 1;
+    a->complete_from = complete_from;
+    a->orders[0] = (struct order_view){.id = id,
+                                       .replaced_by = replaced_by,
+                                       .status = ORDER_PAID,
+                                       .lines_count = 1,
+                                       .lines = {{.quantity = 3, .refunded = 1}}};
+    asked.cb(asked.ctx, a);
+}
+
+static void test_totals_of_a_user(void **state)
+{
+    struct fixture *f = *state;
+    struct submit_work work = {.count = 1};
+    struct reply reply = {.result = RESULT_ARCHIVED, .detail = ARCHIVED_USER, .order = ORDER};
+    format = 7;
+    in_memory = ORDER;
+    assert_int_equal(recalls_answer(f->recalls, &work, &reply), HOLDFAST__STATUS__STATUS_BUSY);
+    for (unsigned round = 1; round <= 2; round++) { /* stale totals are counted anew */
+        recalls_turn(f->recalls);
+        assert_int_equal(asked.order, 0);
+        answer_page(ORDER + 2, 0, ORDER + 2);
+        assert_int_equal(asked.order, ORDER + 2);
+        answer_page(ORDER + 1, ORDER + 9, ORDER + 1); /* it was exchanged */
+        answer_page(ORDER, 0, ORDER);                 /* it is in memory */
+        answer_page(ORDER - 1, 0, 0);
+        assert_int_equal(proposed.count, round);
+        assert_int_equal(proposed.command.kind, COMMAND_USER_RECALL);
+        assert_int_equal(proposed.command.user_recall.read_index, applied);
+        assert_int_equal(proposed.command.user_recall.orders, 2);
+        assert_int_equal(proposed.command.user_recall.units, 4);
+        apply(f, round == 1 ? RESULT_ARCHIVED : RESULT_OK, 0);
+    }
+    assert_int_equal(recalls_figures(f->recalls)->recalled_total, 0);
 }
 
 /* What was read for format 4 lacks the units that a won dispute restores. */
@@ -309,6 +376,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_none_has_left, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_database_away, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_room, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_totals_of_a_user, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_read_too_early, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_leadership_lost, set_up, tear_down),
     };

@@ -87,6 +87,7 @@ static const struct row commands[] = {
     {"na........", COMMAND_AUTHOR_ERASE},
     {"nag...s..s", COMMAND_ORDER_EXCHANGE},
     {"nag......s", COMMAND_PAYMENT_PROGRESS},
+    {"na........", COMMAND_USER_RECALL},
 };
 
 static const struct row requests[] = {

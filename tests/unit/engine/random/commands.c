@@ -134,7 +134,8 @@ static void begin_step(struct random_commands *r)
     }
     uint64_t archived = r->archived;
     r->archived = 0;
-    if (generator_recall(g, archived, first)) {
+    if (generator_recall(g, archived, first) ||
+        generator_recall_user(g, archived, &r->retry, first)) {
         r->step[r->step_count++] = r->retry;
         return;
     }

@@ -64,7 +64,24 @@ static bool read_order(void *context, uint64_t id, struct order_view *q)
     return true;
 }
 
+static void sum_past(void *context, struct command_user_recall *totals)
+{
+    const struct model *m = ((const struct random_commands *)context)->model;
+    for (const struct model_order *o = m->orders; o < m->orders + m->orders_count; o++) {
+        if (!o->gone || o->status != ORDER_PAID || o->replaced_by != 0 ||
+            !str_equal(m->sales[o->sale].now.id, totals->sale) ||
+            !str_equal(m->users[o->user].id, totals->user)) {
+            continue;
+        }
+        totals->orders++;
+        for (uint32_t i = 0; i < o->lines_count; i++) {
+            totals->units += o->lines[i].quantity - o->lines[i].refunded;
+        }
+    }
+}
+
 struct generator_orders random_orders(struct random_commands *r)
 {
-    return (struct generator_orders){.context = r, .list = list_orders, .read = read_order};
+    return (struct generator_orders){
+        .context = r, .list = list_orders, .read = read_order, .sum_past = sum_past};
 }

@@ -1,0 +1,217 @@
+/* The prices of an exchange. docs/internals/design/sales.md.
+ *
+ * A waived difference is an extra, so that a later refund cannot return it as money. If some
+ * order lines stay, format 6 lowers the prices of the new ones instead, so that refunding one
+ * that stays returns what it cost.
+ *
+ * Units of equal price today are exchanged evenly, so that a size can be swapped after a price
+ * change. Since format 6, a buyer's own exchange for units that cost more than was paid must
+ * replace one SKU with one other and yield no more parts, because cheap SKUs could hide a gain.
+ *
+ * Since format 7, a buyer gets more parts only for money that the order still holds: not for a discount, and not for money that
+ * was refunded. A refund does not say what it was for. It therefore lowers the credit for the units only as far as their price
+ * has fallen, so that a goodwill refund spoils no exchange for as many units. */
+#include "engine/orders/exchange_price.h"
+
+#include "engine/orders/order_extras.h"
+#include "engine/orders/refund_plan.h"
+#include "engine/sales/sale.h"
+#include "engine/state/derived.h"
+
+const struct order_line *exchange_held_line(const struct order_request *q, uint32_t sku)
+{
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        if (q->held[i].sku == sku && q->held[i].quantity > 0) {
+            return &q->held[i];
+        }
+    }
+    return NULL;
+}
+
+/* Since format 6, an order line that does not grow stays out of the comparison of prices, and keeps its own. */
+static uint32_t units_staying(const struct engine *e, const struct order_request *q, uint32_t sku)
+{
+    const struct order_line *held = format_in_force(e, 6) ? exchange_held_line(q, sku) : NULL;
+    for (uint32_t i = 0; held != NULL && i < q->count; i++) {
+        if (q->line[i].sku == sku && q->line[i].quantity <= held->quantity) {
+            return q->line[i].quantity;
+        }
+    }
+    return 0;
+}
+
+/* The units of one of the two orders that do not stay. */
+struct side {
+    uint32_t units;
+    int64_t price;
+    int64_t price_today;       /* at the sale's present prices */
+    int64_t lower_price;       /* each unit at the lower of these two */
+    int64_t parts, free_parts; /* a pack of three has three; the free ones cost nothing */
+    bool is_on_offer;
+};
+
+static int64_t lower_unit_price(const struct engine *e, const struct order_request *q,
+                                const struct order_line *l)
+{
+    const struct offer *offer =
+        order_has_sale_currency(e, q->replaced) ? sale_offer(e, q->sale, l->sku) : NULL;
+    return offer != NULL && offer->unit_price < l->unit_price ? offer->unit_price : l->unit_price;
+}
+
+static struct side sum_side(const struct engine *e, const struct order_request *q,
+                            const struct order_line *lines, uint32_t count)
+{
+    struct side side = {.is_on_offer = true};
+    for (const struct order_line *l = lines; l < lines + count; l++) {
+        const struct offer *offer = sale_offer(e, q->sale, l->sku);
+        uint32_t units = l->quantity - units_staying(e, q, l->sku);
+        side.units += units;
+        side.price += l->unit_price * (int64_t)units;
+        side.price_today += offer != NULL ? offer->unit_price * (int64_t)units : 0;
+        side.is_on_offer = side.is_on_offer && (offer != NULL || units == 0);
+        side.lower_price += lower_unit_price(e, q, l) * (int64_t)units;
+        for (uint32_t i = 0; i < sku_parts_count(e, l->sku); i++) {
+            int64_t parts = (int64_t)units * sku_part(e, l->sku, i).quantity;
+            side.parts += parts;
+            side.free_parts += lower_unit_price(e, q, l) == 0 ? parts : 0;
+        }
+    }
+    return side;
+}
+
+/* What one order has more of than the other. It counts parts, so that a pack of three is three units. */
+struct surplus {
+    uint32_t skus;
+    int64_t parts, of_one_part;
+};
+
+static struct surplus find_surplus(const struct engine *e, const struct order_line *lines,
+                                   uint32_t count, const struct order_line *others,
+                                   uint32_t others_count)
+{
+    struct surplus s = {0};
+    for (const struct order_line *l = lines; l < lines + count; l++) {
+        int64_t units = l->quantity;
+        for (uint32_t i = 0; i < others_count; i++) {
+            units -= others[i].sku == l->sku ? others[i].quantity : 0;
+        }
+        s.skus += units > 0 ? 1 : 0;
+        for (uint32_t i = 0; units > 0 && i < sku_parts_count(e, l->sku); i++) {
+            int64_t parts = units * sku_part(e, l->sku, i).quantity;
+            s.parts += parts;
+            s.of_one_part = parts > s.of_one_part ? parts : s.of_one_part;
+        }
+    }
+    return s;
+}
+
+/* One SKU replaces one other, and nothing is gained. With more SKUs, cheap ones could hide a gain, or prices could be shifted
+ * to the order line that is refunded later. */
+static bool is_swap(const struct engine *e, const struct order_request *q)
+{
+    struct surplus given = find_surplus(e, q->held, q->held_count, q->line, q->count);
+    struct surplus taken = find_surplus(e, q->line, q->count, q->held, q->held_count);
+    return given.skus == 1 && taken.skus == 1 && taken.parts <= given.parts &&
+           taken.of_one_part <= given.of_one_part;
+}
+
+/* In an even exchange the new units take over the price of the old ones, in proportion to their own. */
+static void take_over_prices(const struct engine *e, struct order_request *q, struct side given,
+                             struct side taken)
+{
+    __extension__ typedef __int128 wide;
+    q->amount = 0;
+    for (struct order_line *l = q->line; l < q->line + q->count; l++) {
+        if (units_staying(e, q, l->sku) == 0) {
+            wide price =
+                (wide)sale_offer(e, q->sale, l->sku)->unit_price * given.price / taken.price_today;
+            l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
+        }
+        q->amount += l->unit_price * (int64_t)l->quantity;
+    }
+}
+
+static int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* What was paid for units of the old order that have this price. */
+static int64_t value_of(const struct engine *e, const struct exchange *x, int64_t price)
+{
+    return order_paid_for(e, x->money, order_credit_for(e, x->old, price));
+}
+
+/* The money that the order still holds for the units that it gives up, once those that stay are paid for. */
+static int64_t money_held_for(const struct engine *e, const struct exchange *x, struct side given)
+{
+    const struct order_request *q = &x->q;
+    int64_t staying = 0;
+    for (const struct order_line *l = q->held; l < q->held + q->held_count; l++) {
+        staying += lower_unit_price(e, q, l) * (int64_t)units_staying(e, q, l->sku);
+    }
+    int64_t held = order_money_held(e, x->money) - value_of(e, x, staying);
+    int64_t paid = value_of(e, x, given.price);
+    return held < paid ? larger(held, 0) : paid;
+}
+
+/* Counts what refunds and discounts leave unpaid of the new units. */
+static void count_money(const struct engine *e, struct exchange *x, struct side given,
+                        struct side taken, bool costs_the_same)
+{
+    int64_t held = money_held_for(e, x, given);
+    int64_t worth = larger(held, value_of(e, x, given.lower_price));
+    int64_t unpaid = 0;
+    x->refunded = value_of(e, x, given.price) - worth;
+    if (x->by_buyer && taken.parts > given.parts) {
+        unpaid = taken.price_today - held;
+    } else if (x->refunded > 0 && !costs_the_same) {
+        /* Discounts and waivers move to the new units, as far as the price of the old ones goes. */
+        unpaid = larger(taken.price - given.price, 0) +
+                 value_of(e, x, taken.price < given.price ? taken.price : given.price) - worth;
+    }
+    x->profit = larger(x->profit, unpaid);
+    if (x->command->order_exchange.waive_difference) {
+        x->waived = larger(x->waived, unpaid);
+    }
+}
+
+/* A buyer must not turn a rise in price or a waiver into more units. An order's waived difference lowers the refund of all its order lines
+ * alike, so beside one that stays, a waiver lowers the prices of the new ones instead. */
+void exchange_compare_prices(const struct engine *e, struct exchange *x)
+{
+    struct order_request *q = &x->q;
+    const struct side given = sum_side(e, q, q->held, q->held_count);
+    const struct side taken = sum_side(e, q, q->line, q->count);
+    bool costs_the_same = taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
+                          taken.price_today == given.price_today;
+    int64_t unpaid = taken.price_today - order_credit_for(e, x->old, given.price);
+    bool profits = format_in_force(e, 6) && x->by_buyer && unpaid > 0 && !is_swap(e, q);
+    x->profit = profits ? unpaid : 0;
+    bool is_waived = x->command->order_exchange.waive_difference && taken.price > given.price;
+    x->keeps_units = taken.units < q->units;
+    x->even = x->paid && ((costs_the_same && !profits) || (is_waived && x->keeps_units));
+    if (x->even && taken.price_today > 0 && taken.price != given.price) {
+        take_over_prices(e, q, given, taken);
+    }
+    x->waived = x->paid && is_waived && !costs_the_same ? taken.price - given.price : 0;
+    x->adds_gifts = taken.free_parts > given.free_parts;
+    if (x->paid && rule_in_force(e, RULE_ONLY_HELD_MONEY_BUYS)) {
+        count_money(e, x, given, taken, costs_the_same);
+    }
+}
+
+enum result exchange_check_price(const struct engine *e, const struct exchange *x, struct reply *r)
+{
+    int64_t difference = x->even ? 0 : x->q.amount - x->held_price;
+    difference = x->profit > 0 ? x->profit : difference;
+    bool refused = x->by_buyer
+                       ? difference != 0
+                       : x->paid && difference > 0 && !x->command->order_exchange.waive_difference;
+    if (!refused) {
+        return RESULT_OK;
+    }
+    r->amount = difference;
+    memcpy(r->currency, order_at(e, x->old)->currency, sizeof r->currency);
+    return RESULT_PRICE_DIFFERS;
+}

@@ -1,0 +1,392 @@
+/* One gate for units: the sale, the user and the stock are checked here, in the order of enum result. A way to a unit is
+ * subject to every rule unless the table below exempts it.
+ *
+ * A refusal names the buyer's unpaid order, because a buyer who lost a response and retried with a new key would otherwise
+ * hold units without knowing it. */
+#include "engine/orders/gate.h"
+
+#include "engine/sales/denial.h"
+#include "engine/sales/eligibility.h"
+#include "engine/sales/leftover.h"
+#include "engine/sales/parts.h"
+#include "engine/sales/sale.h"
+#include "engine/sales/user_past.h"
+#include "engine/state/derived.h"
+#include "engine/turns/turns.h"
+
+#define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
+
+/* Who may have a few orders, but gave up one after the other: each stays in memory until a day after the
+ * sale, and a program could fill it. */
+#define ORDERS_TRIED_MAX 128
+#define FEW_ORDERS       (ORDERS_TRIED_MAX / 4)
+
+enum gate_rule {
+    OPEN_SALE = 1,  /* the sale is open, and the user is eligible in it */
+    DENIAL = 2,     /* the user is not denied */
+    QUANTITIES = 4, /* the units per order of each offer */
+    LIMITS = 8,     /* the orders and units per user */
+    TRIES = 16,     /* ORDERS_TRIED_MAX */
+    TURNS = 32,     /* entries that fit come first, and so do their holds */
+    AWAITED =
+        64, /* it leaves enough for all entries, also in sales that are not open yet; since format 6 */
+    NEXT_SALE = 128, /* after its sale has closed, it leaves the added units to the next sale */
+};
+
+/* The sale is open for it, so it competes as any order does. */
+#define AS_ORDER (AWAITED | NEXT_SALE)
+/* The shop decides whom it serves, but it cannot pass an entry that fits. */
+#define BY_STAFF (OPEN_SALE | AWAITED | NEXT_SALE)
+/* The order was placed under these rules, and a payment adds no order. */
+#define AS_PLACED (OPEN_SALE | DENIAL | QUANTITIES | TRIES)
+
+static const unsigned exemptions[] = {
+    [WAY_ORDER] = AS_ORDER,
+    [WAY_REPLACEMENT] = AS_ORDER,
+    /* turn.c has chosen this entry. */
+    [WAY_TURN] = AS_ORDER | TURNS,
+    /* The units were sold before, so an exchange needs no open sale. */
+    [WAY_BUYER_ADDS] = OPEN_SALE,
+    /* A user who gets no more than before is not refused by limits that were lowered since. */
+    [WAY_BUYER_SWAPS] = OPEN_SALE | LIMITS,
+    /* The shop can serve a denied user's order, but cannot give such a user a new one. */
+    [WAY_STAFF_ADD] = BY_STAFF | DENIAL,
+    [WAY_STAFF_SWAP] = BY_STAFF | DENIAL | LIMITS | TRIES,
+    [WAY_HAND_OVER] = BY_STAFF,
+    /* The buyer has done everything right, and only the report is late. Before format 6, this applies to every late payment. */
+    [WAY_PAYMENT_IN_TIME] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE,
+    [WAY_LATE_PAYMENT_AS_ORDER] = AS_PLACED | AS_ORDER,
+    /* AWAITED protects the entries that fit too, and leaves the payment what is beyond their needs. */
+    [WAY_LATE_PAYMENT] = AS_PLACED | TURNS,
+};
+
+/* The checks are inlined, so that those of an ordinary order are chosen by the compiler. */
+#define CHECK_INLINE static inline __attribute__((always_inline))
+
+static inline bool applies(enum way way, enum gate_rule rule)
+{
+    return (exemptions[way] & rule) == 0;
+}
+
+/* ---- the sale and the user ---- */
+
+/* Whether this sale sells to this user now. */
+static enum result check_sale(const struct engine *e, const struct order_request *q,
+                              struct reply *r)
+{
+    const struct sale *s = sale_at(e, q->sale);
+    enum result running = sale_check_running(e, s, r);
+    if (running != RESULT_OK) {
+        return running;
+    }
+    if (e->root->time_ms < s->opens_ms) {
+        r->sale_phase = (uint8_t)sale_phase_at(s, e->root->time_ms);
+        r->opens_ms = s->opens_ms;
+        return RESULT_SALE_NOT_OPEN;
+    }
+    if (draw_is_pending(e, q->sale)) {
+        r->opens_ms = sale_line_at(e, q->sale)->draws_ms;
+        return RESULT_NOT_DRAWN;
+    }
+    return RESULT_OK;
+}
+
+/* Names the order that this user has still to pay in this sale, if there is one: whoever lost the
+ * answer to it, and asks again under another key, needs nothing else. It is among the newest. */
+static void name_unpaid(const struct engine *e, const struct order_request *q, struct reply *r)
+{
+    uint32_t slot =
+        format_in_force(e, 2) && q->member != 0 ? member_at(e, q->member)->newest_order : 0;
+    for (int i = 0; i < UNPAID_LOOKED_AT_MAX && slot != 0; i++, slot = order_at(e, slot)->older) {
+        const struct order *o = order_at(e, slot);
+        if (o->status == ORDER_PENDING_PAYMENT && o->due_ms > e->root->time_ms &&
+            slot != q->replaced) {
+            r->order = o->id;
+            r->pay_by_ms = o->due_ms;
+            return;
+        }
+    }
+}
+
+/* Since format 2 the refusal says which limit it is, and how much of it is left. */
+static enum result refuse_limit(const struct engine *e, const struct order_request *q,
+                                enum user_limit kind, uint32_t limit, uint32_t left,
+                                struct reply *r)
+{
+    r->detail = limit;
+    if (format_in_force(e, 2)) {
+        r->line = kind;
+        r->amount = left;
+    }
+    name_unpaid(e, q, r);
+    return RESULT_ORDER_LIMIT_REACHED;
+}
+
+static const struct member *member_of(const struct engine *e, const struct order_request *q)
+{
+    static const struct member nobody;
+    return q->member != 0 ? member_at(e, q->member) : &nobody;
+}
+
+static enum result check_tries(const struct engine *e, const struct order_request *q,
+                               struct reply *r)
+{
+    uint32_t count = 0;
+    if (format_in_force(e, 2) && sale_at(e, q->sale)->orders_per_user_max <= FEW_ORDERS) {
+        for (uint32_t o = member_of(e, q)->newest_order; o != 0 && count < ORDERS_TRIED_MAX;
+             o = order_at(e, o)->older) {
+            count++;
+        }
+    }
+    return count == ORDERS_TRIED_MAX ? refuse_limit(e, q, USER_LIMIT_TRIES, ORDERS_TRIED_MAX, 0, r)
+                                     : RESULT_OK;
+}
+
+static enum result check_quantities(const struct order_request *q, struct reply *r)
+{
+    for (uint32_t i = 0; i < q->count; i++) {
+        if (q->line[i].quantity > q->units_max[i]) {
+            r->detail = q->units_max[i];
+            r->line = q->mention[i];
+            return RESULT_QUANTITY_LIMIT;
+        }
+    }
+    return RESULT_OK;
+}
+
+static enum result want_user(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    e->wanted_user.sale = sale_id(sale_at(e, q->sale));
+    e->wanted_user.user = q->user != 0 ? user_id(e, user_at(e, q->user)) : q->recipient;
+    r->detail = ARCHIVED_USER;
+    return RESULT_ARCHIVED;
+}
+
+CHECK_INLINE enum result check_limits(struct engine *e, const struct order_request *q, enum way way,
+                                      struct reply *r)
+{
+    const struct sale *s = sale_at(e, q->sale);
+    const struct member *m = member_of(e, q);
+    uint64_t orders = m->orders - q->held_orders, units = m->units - q->held_units;
+    if (!applies(way, OPEN_SALE)) { /* an open sale has all its orders in memory */
+        const struct member_past *past = user_past_find(e, q->sale, q->member);
+        if (past == NULL) {
+            return want_user(e, q, r);
+        }
+        orders += past->orders;
+        units += past->units;
+    }
+    if (orders >= s->orders_per_user_max) {
+        return refuse_limit(e, q, USER_LIMIT_ORDERS, s->orders_per_user_max, 0, r);
+    }
+    if (applies(way, TRIES) && check_tries(e, q, r) != RESULT_OK) {
+        return RESULT_ORDER_LIMIT_REACHED;
+    }
+    uint32_t units_max = s->units_per_user_max != 0 ? s->units_per_user_max : UINT32_MAX;
+    if (units + q->units > units_max) {
+        return refuse_limit(e, q, USER_LIMIT_UNITS, units_max,
+                            units < units_max ? units_max - (uint32_t)units : 0, r);
+    }
+    return RESULT_OK;
+}
+
+static inline bool is_denied(const struct engine *e, const struct order_request *q)
+{
+    return q->user != 0 && user_denied(e, user_at(e, q->user));
+}
+
+static inline bool is_eligible(const struct engine *e, const struct order_request *q)
+{
+    if (!sale_needs_right(e, q->sale)) {
+        return true;
+    }
+    bool in_time = q->replaced != 0 || eligibility_in_time(e, q->member); /* else it was used */
+    return (member_of(e, q)->flags & MEMBER_GRANTED) != 0 && in_time;
+}
+
+CHECK_INLINE enum result check_user(struct engine *e, const struct order_request *q, enum way way,
+                                    struct reply *r)
+{
+    if (applies(way, DENIAL) && is_denied(e, q)) {
+        r->expires_ms = user_at(e, q->user)->denied_until_ms;
+        return RESULT_DENYLISTED;
+    }
+    if (applies(way, QUANTITIES) && check_quantities(q, r) != RESULT_OK) {
+        return RESULT_QUANTITY_LIMIT;
+    }
+    if (applies(way, OPEN_SALE) && !is_eligible(e, q)) {
+        r->detail = sale_granted_by(e, q->sale);
+        return RESULT_NOT_ELIGIBLE;
+    }
+    if (applies(way, LIMITS)) {
+        return check_limits(e, q, way, r);
+    }
+    return applies(way, TRIES) ? check_tries(e, q, r) : RESULT_OK;
+}
+
+enum result gate_check_user(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    return check_user(e, q, WAY_ORDER, r);
+}
+
+bool gate_is_open(const struct engine *e, const struct order_request *q)
+{
+    return sale_gives_turns(e, q->sale) && is_eligible(e, q) && !is_denied(e, q);
+}
+
+/* ---- the claims of other sales ---- */
+
+static bool offers_part(const struct engine *e, uint32_t sale, uint32_t part)
+{
+    const struct sale *s = sale_at(e, sale);
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        if (sku_part_quantity(e, s->offer_skus[i], part) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* How much more a sale charges for these order lines than their own prices. */
+static int64_t markup_of(const struct engine *e, uint32_t sale, const struct order_line *lines,
+                         uint32_t count)
+{
+    int64_t markup = 0;
+    for (const struct order_line *l = lines; l < lines + count; l++) {
+        const struct offer *offer = sale_offer(e, sale, l->sku);
+        markup += offer != NULL ? (offer->unit_price - l->unit_price) * (int64_t)l->quantity : 0;
+    }
+    return markup;
+}
+
+/* Whether a real sale of the part is still to come, or sells it on terms that this request would bypass. */
+static bool is_claimed(const struct engine *e, const struct order_request *q, uint32_t part)
+{
+    for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
+        if (sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED ||
+            sale_is_draft(e, sale) || sale_more_at(e, sale)->rehearsal != 0 ||
+            !offers_part(e, sale, part)) {
+            continue;
+        }
+        if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale) ||
+            markup_of(e, sale, q->line, q->count) > markup_of(e, sale, q->held, q->held_count)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the stock ---- */
+
+void order_request_demand(const struct engine *e, const struct order_request *q, struct demand *out)
+{
+    out->count = 0;
+    for (uint32_t i = 0; i < q->count; i++) {
+        demand_want(e, out, q->line[i], q->allowance[i]);
+    }
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        demand_hold(e, out, q->held[i]);
+    }
+}
+
+/* How many of these free units of a part the waiting entries and other sales leave to a request. */
+static int64_t units_unclaimed(const struct engine *e, const struct order_request *q, uint32_t part,
+                               uint32_t allowance, int64_t free)
+{
+    if (applies(q->way, TURNS) && sku_at(e, part)->waited != 0) {
+        free = turns_leave(e, part, free);
+    }
+    int64_t awaited =
+        applies(q->way, AWAITED) && format_in_force(e, 6) ? turn_units_awaited(e, part) : 0;
+    if (awaited > 0) {
+        /* The entries' offers may have no oversell allowance. */
+        int64_t spare = sku_at(e, part)->available - awaited;
+        free = spare < free ? spare : free;
+    }
+    if (applies(q->way, NEXT_SALE)) {
+        int64_t leftover = leftover_units(e, q->sale, part) + allowance;
+        free = leftover < free && is_claimed(e, q, part) ? leftover : free;
+    }
+    return free;
+}
+
+/* The units of a part that this request can take. */
+static inline int64_t units_free(const struct engine *e, const struct order_request *q,
+                                 uint32_t part, uint32_t allowance)
+{
+    int64_t free = sku_at(e, part)->available + allowance;
+    if (free > 0 && (q->way != WAY_ORDER || sku_at(e, part)->waited != 0)) {
+        free = units_unclaimed(e, q, part, allowance, free);
+    }
+    return free > 0 ? free : 0;
+}
+
+/* The units that the replaced order holds are free for this one, also if they are missing, for then it is no worse than
+ * before. */
+static bool is_short(const struct engine *e, const struct order_request *q,
+                     const struct demand_item *item)
+{
+    return item->wanted > item->held &&
+           item->wanted - item->held > units_free(e, q, item->sku, item->allowance);
+}
+
+/* How many units of an order line's SKU can still be ordered, if nothing else is. */
+static int64_t units_to_order(const struct engine *e, const struct order_request *q,
+                              struct demand *d, uint32_t line)
+{
+    int64_t units = INT64_MAX;
+    for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
+        struct stock_part p = sku_part(e, q->line[line].sku, i);
+        int64_t free = units_free(e, q, p.sku, part_allowance(p, q->allowance[line]));
+        int64_t made = part_makes(p, free + demand_item(d, p.sku)->held);
+        units = made < units ? made : units;
+    }
+    return units;
+}
+
+static enum result refuse_sold_out(struct engine *e, const struct order_request *q,
+                                   struct demand *d, uint32_t line, struct reply *r)
+{
+    e->about.sku = q->line[line].sku;
+    r->line = q->mention[line];
+    r->flags |= sale_more_at(e, q->sale)->figures_hidden != 0 ? REPLY_AVAILABLE_HIDDEN : 0;
+    if (format_in_force(e, 2)) { /* format 1 tells the witness */
+        r->available = units_to_order(e, q, d, line);
+        name_unpaid(e, q, r);
+    }
+    return RESULT_SOLD_OUT;
+}
+
+static enum result check_stock(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    /* The order of a rush needs no sums. */
+    const struct demand_item only = {q->line[0].sku, q->allowance[0], q->line[0].quantity, 0};
+    if (q->count == 1 && !sku_has_parts(e, only.sku) && !is_short(e, q, &only)) {
+        return RESULT_OK;
+    }
+    struct demand d;
+    order_request_demand(e, q, &d);
+    for (uint32_t line = 0; line < q->count; line++) {
+        for (uint32_t i = 0; i < sku_parts_count(e, q->line[line].sku); i++) {
+            if (is_short(e, q, demand_item(&d, sku_part(e, q->line[line].sku, i).sku))) {
+                return refuse_sold_out(e, q, &d, line, r);
+            }
+        }
+    }
+    return RESULT_OK;
+}
+
+CHECK_INLINE enum result check_all(struct engine *e, const struct order_request *q, enum way way,
+                                   struct reply *r)
+{
+    enum result refusal = applies(way, OPEN_SALE) ? check_sale(e, q, r) : RESULT_OK;
+    if (refusal != RESULT_OK || (refusal = check_user(e, q, way, r)) != RESULT_OK) {
+        return refusal;
+    }
+    return check_stock(e, q, r);
+}
+
+enum result gate_check(struct engine *e, const struct order_request *q, struct reply *r)
+{
+    return q->way == WAY_ORDER ? check_all(e, q, WAY_ORDER, r) : check_all(e, q, q->way, r);
+}
