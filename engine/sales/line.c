@@ -1,6 +1,6 @@
 /* The commands that enter and leave a waiting line. entry.c describes the states of an entry.
  *
- * This module and order_place.c need each other: an entry must pass the checks of an order, and an
+ * This module and order_place.c need each other: an entry is described as an order is, and an
  * order for units that are sold out can enter the waiting line instead. */
 #include "engine/sales/line.h"
 

@@ -218,7 +218,8 @@ ORDERS = {
         `PATCH /v1/orders/{order}`, which needs data format 6. Responses omit it while it is false.
         """,
         problems="NOT_FOUND (order); for users FORBIDDEN, EXCHANGE_NOT_ALLOWED and SALE_PAUSED; PAYMENT_PENDING, "
-                 "ORDER_NOT_EXCHANGEABLE (status, no units), NOT_FOUND (SKU), ORDER_NOT_EXCHANGEABLE (no change), DENYLISTED "
+                 "ORDER_NOT_EXCHANGEABLE (status, no units), NOT_FOUND (SKU), ORDER_NOT_EXCHANGEABLE (no change), "
+                 "EXCHANGE_NOT_ALLOWED (free units), DENYLISTED "
                  "(a user who asks, or the new owner), QUANTITY_LIMIT, ORDER_LIMIT_REACHED, SOLD_OUT, PRICE_DIFFERS, "
                  "BACKLOG_FULL, CAPACITY"),
     "refundOrder": Doc(

@@ -10,10 +10,11 @@ import unittest
 
 import harness
 import first_format
+from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
-from time_jump import DAY_MS, TimeJump
+from time_jump import DAY_MS, HOUR_MS, TimeJump
 
 BUILD = harness.build()
 PATIENCE_S = 90  # on a busy machine
@@ -102,6 +103,39 @@ class RecalledOrders(unittest.TestCase):
         answer = self.refund(paid["order_id"], "third")
         self.assertEqual((answer.status, answer.json.get("order_status")), (409, "refunded"), answer.body)
         self.audit()
+
+    def test_limits_and_the_next_sale_a_day_later(self):
+        self.start(nodes=1)
+        self.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
+        stage = self.cluster.stage
+        stage.put_sku("A", 5)
+        stage.put_sale("old", ["A"], orders_per_user_max=1, closes_at=at(3 * 3600), late_payment="accept_if_available")
+        greedy, honest, last = (self.order(user) for user in ("greedy", "honest", "last"))
+        self.time.forward(2 * HOUR_MS)
+        self.cluster.wait("the orders have expired", lambda: self.stock() == (5, 0, 0))
+        paid = {user: self.order(user) for user in ("greedy", "giver", "owner", "other")}
+        for user, order in paid.items():
+            self.assertEqual(stage.pay(order["order_id"], f"evt-{user}", order["amount"]).status, 200)
+        self.forget()
+
+        def pay_late(order):
+            answer = stage.pay(order["order_id"], f"late-{order['order_id']}", order["amount"])
+            self.assertEqual(answer.status, 200, answer.body)
+            return self.get(order["order_id"])["status"]
+
+        def hand_over(user):
+            return stage.call("POST", f"/v1/orders/{paid['giver']['order_id']}/exchange", {"user_id": user}, who="admin",
+                              key=f"to-{user}", listener="admin")
+
+        self.cluster.ctl("sku", "adjust", "A", "+10")
+        stage.put_sale("next", ["A"], opens_at=at(30 * 86400), closes_at=at(31 * 86400))
+        self.assertEqual([pay_late(order) for order in (greedy, honest, last)], ["refund_due", "paid", "refund_due"])
+        self.assertEqual(self.stock(), (10, 0, 5))
+        self.assertEqual(hand_over("owner").code, "ORDER_LIMIT_REACHED")
+        self.assertEqual(hand_over("newcomer").json["status"], "paid")
+        self.audit()
+        self.forget()
+        self.cluster.wait("no user stays in memory", lambda: metric(self.cluster.node(1), "holdfast_users") == 0)
 
     def test_dispute_won_weeks_later(self):
         """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
