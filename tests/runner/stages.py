@@ -65,7 +65,7 @@ FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true",), ta
     "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
 FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
 
-EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3")
+EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc")
 PACKAGES = ("integrations/client", "integrations/checkout")
 WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 

@@ -38,10 +38,12 @@ test('upgrade-orders', find_program('python3'),
   args: [files('upgrade_orders.py'), 'feda2b08', meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
-# From release 0.3.0 and back, with credentials and all that data format 5 has; then the format is raised to 6.
-test('upgrade-3e526ac3', find_program('python3'),
-  args: [files('upgrade_format_5.py'), '3e526ac3', meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+# From releases 0.3.0 and 0.4.0 and back, with credentials and all that their data formats have; then the format is raised.
+foreach release : ['3e526ac3', '230a38fc']
+  test('upgrade-' + release, find_program('python3'),
+    args: [files('upgrade_release.py'), release, meson.project_build_root()],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+endforeach
 
 # From 6223a82 on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
