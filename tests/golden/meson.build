@@ -21,6 +21,7 @@ foreach format : data_formats
 endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
 test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite: 'table')
+test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
 test('golden-data', find_program('python3'), args: [files('check.py'), meson.project_build_root(), golden_paths],
