@@ -118,7 +118,7 @@ void engine_memory_ahead(const struct engine *e, size_t size,
     for (unsigned id = 1; id < TABLE_COUNT; id++) {
         const struct table *t = &e->tables.table[id];
         enum table_id slots = table_slots(id);
-        size_t used = slots == TABLE_EVENT ? e->root->event_next % e->root->events_max
+        size_t used = slots == TABLE_EVENT ? event_slot(e, e->root->event_next)
                                            : (size_t)slab_of(e, slots)->used_max + 1;
         if (table_rows[id].format > 1 && t->blocks_live == 0) {
             continue; /* nothing uses it yet */

@@ -76,6 +76,29 @@ static void drop_oldest(struct engine *e)
     erase(e, s->event_oldest++);
 }
 
+static void move_event(struct engine *e, uint32_t from, uint32_t to)
+{
+    for (enum table_id id = 0; id < TABLE_COUNT; id++) {
+        if (table_slots(id) == TABLE_EVENT) {
+            table_move(&e->tables.table[id], from, to);
+        }
+    }
+}
+
+/* The oldest event keeps its slot, and so do those up to the former end of the ring. The events that had wrapped
+ * around move behind them, in order. If they wrap around again, they find slots that earlier ones have just left.
+ * Other records refer to events by sequence number, so nothing else changes. */
+void event_ring_lengthen(struct engine *e, uint32_t events_max_before)
+{
+    struct scalars *s = scalars_edit(e, 0);
+    uint32_t oldest_slot = (uint32_t)((oldest(e) - s->event_base) % events_max_before);
+    s->event_base = oldest(e) - oldest_slot;
+    uint64_t wrapped = s->event_base + events_max_before;
+    for (uint64_t sequence = wrapped; sequence < e->root->event_next; sequence++) {
+        move_event(e, (uint32_t)(sequence - wrapped), event_slot(e, sequence));
+    }
+}
+
 /* A new event may come with a pending order, whose end needs a place, too. */
 static void make_place(struct engine *e)
 {
@@ -177,6 +200,7 @@ struct event *event_add_order(struct engine *e, enum event_kind kind, uint32_t s
 {
     struct order *o = order_edit(e, slot);
     struct event *v = event_add(e, kind, order_id_shard(o->id));
+    uint32_t event = event_newest(e);
     o->last_event = e->root->event_next - 1;
     v->order = slot;
     v->status = o->status;
@@ -184,16 +208,15 @@ struct event *event_add_order(struct engine *e, enum event_kind kind, uint32_t s
     v->marks |= (o->marks & ORDER_REHEARSED) != 0 ? EVENT_REHEARSED : 0;
     bool is_new = kind == EVENT_ORDER_PLACED && (o->marks & ORDER_HAS_DETAILS) == 0;
     if (!is_new && order_more_at(e, slot)->version_high != 0) {
-        event_more_edit(e, event_slot(e, o->last_event))->version_high =
-            order_more_at(e, slot)->version_high;
+        event_more_edit(e, event)->version_high = order_more_at(e, slot)->version_high;
     }
     memcpy(v->currency, o->currency, sizeof v->currency);
     if ((o->marks & ORDER_HAS_DETAILS) != 0) {
         put_details(e, v, slot);
     }
-    event_texts_keep(e, v, event_slot(e, o->last_event), slot);
+    event_texts_keep(e, v, event, slot);
     if ((o->marks & (ORDER_HAS_EXTRAS | ORDER_PAYMENT_PENDING)) != 0) {
-        event_extras_keep(e, v, event_slot(e, o->last_event), slot);
+        event_extras_keep(e, v, event, slot);
         v->marks |= order_has_payment_pending(o) ? EVENT_PAYMENT_PENDING : 0;
     }
     return v;

@@ -9,7 +9,7 @@
 /* The slot of an event, and of what stands beside it. */
 static inline uint32_t event_slot(const struct engine *e, uint64_t sequence)
 {
-    return (uint32_t)(sequence % e->root->events_max);
+    return (uint32_t)((sequence - scalars_at(e, 0)->event_base) % e->root->events_max);
 }
 
 static inline uint32_t event_newest(const struct engine *e)
@@ -18,6 +18,8 @@ static inline uint32_t event_newest(const struct engine *e)
 }
 
 enum result persist_ack(struct engine *e, const struct command *c, struct reply *r);
+/* Adapts the ring to a raised events_max, for which memory must be laid out already. */
+void event_ring_lengthen(struct engine *e, uint32_t events_max_before);
 /* Room of the ring beyond what the ends of pending orders have been promised. */
 int64_t event_room(const struct engine *e);
 /* Room for events that only follow a wish, not money: keeps a margin for those of payments. */

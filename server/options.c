@@ -93,8 +93,8 @@ static const struct option table[] = {
     {"leases-max", 0, OPTION_U64, &raw.leases, "100000", "N",
      "maximum number of leases; to raise it, restart every node", U32, true},
     {"events-max", 0, OPTION_U64, &raw.events, "1000000", "N",
-     "maximum number of events not yet written to PostgreSQL; fixed when the cluster is created",
-     U32, true},
+     "maximum number of events not yet written to PostgreSQL; to raise it, restart every node", U32,
+     true},
     {"expiries-per-batch", 0, OPTION_U64, &raw.expiries, "1000", "N",
      "maximum number of reservations and other records that expire in one batch; fixed when the "
      "cluster is created",
@@ -318,11 +318,6 @@ static uint64_t most_of(enum engine_limit limit)
     return limit == LIMIT_SALES ? SALES_RECORDS_MAX : RECORDS_MAX;
 }
 
-static bool is_raisable(enum engine_limit limit)
-{
-    return limit != LIMIT_NONE && limit <= LIMIT_RAISABLE_MAX;
-}
-
 enum options_result node_options_check_limits(void)
 {
     for (size_t i = 0; i < ARRAY_COUNT(limits) && limits[i].limit != LIMIT_NONE; i++) {
@@ -342,7 +337,7 @@ static void read_limits(struct node_options *o)
 {
     for (size_t i = 0; i < ARRAY_COUNT(limits) && limits[i].limit != LIMIT_NONE; i++) {
         command_limits_set(&o->limits, limits[i].limit, (uint32_t)*limits[i].given);
-        if (is_raisable(limits[i].limit) && option_is_given(&options, limits[i].given) &&
+        if (option_is_given(&options, limits[i].given) &&
             *limits[i].given <= most_of(limits[i].limit)) {
             command_limits_set(&o->room, limits[i].limit, (uint32_t)*limits[i].given);
         }
@@ -479,7 +474,7 @@ static void warn_limit(size_t i, uint64_t now, uint64_t format)
     option_describe_origin(&options, option->value, origin);
     option_format_number(option->type, *limits[i].given, given);
     option_format_number(option->type, now, has);
-    if (!is_raisable(limits[i].limit)) {
+    if (limits[i].limit == LIMIT_NONE) {
         log_warn("%s: %s = %s has no effect: this cluster was created with %s, which cannot be "
                  "changed (docs/operations/sizing.md)",
                  origin, option->name, given, has);
@@ -490,12 +485,16 @@ static void warn_limit(size_t i, uint64_t now, uint64_t format)
         log_warn("%s: %s = %s has no effect: this cluster has %s, and limits are never lowered",
                  origin, option->name, given, has);
     } else {
+        char needs[80] = "";
+        uint32_t needed = engine_limit_raise_format(limits[i].limit);
+        if (format < needed) {
+            snprintf(needs, sizeof needs,
+                     " and the data format is at least %" PRIu32 " (holdfastctl cluster format)",
+                     needed);
+        }
         log_info("%s: %s = %s takes effect once every node is restarted with it%s; until then this "
                  "cluster has %s",
-                 origin, option->name, given,
-                 format < 3 ? " and the data format is at least 3 (holdfastctl cluster format)"
-                            : "",
-                 has);
+                 origin, option->name, given, needs, has);
     }
 }
 

@@ -84,6 +84,9 @@ enum result limits_raise(struct engine *e, const struct command *c, struct reply
     if (!format_in_force(e, 3) || c->limits_raise.sales_max > SALES_MAX) {
         return RESULT_INVALID;
     }
+    if (c->limits_raise.events_max != 0 && !rule_in_force(e, RULE_EVENTS_MAX_CAN_GROW)) {
+        return RESULT_INVALID;
+    }
     limits_read(e->root, &limits);
     if (!command_limits_raise(&limits, &c->limits_raise)) {
         return RESULT_OK; /* asked again */
@@ -98,6 +101,9 @@ enum result limits_raise(struct engine *e, const struct command *c, struct reply
         state_place_again(e);
     }
     limits_put_in_force(e);
+    if (limits.events_max > before.events_max) {
+        event_ring_lengthen(e, before.events_max);
+    }
     return RESULT_OK;
 }
 

@@ -85,7 +85,8 @@ struct scalars {
     uint64_t revoked;       /* so many credentials are; since format 4 */
     /* Restores have lost log entries between these two, and none outside; since format 6. */
     uint64_t lost_after, lost_before;
-    uint64_t reserved[51];
+    uint64_t event_base; /* ring: a sequence number whose slot is 0; since format 7 */
+    uint64_t reserved[50];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 
@@ -525,7 +526,7 @@ struct lease {
 };
 _Static_assert(sizeof(struct lease) == 152, "no padding");
 
-/* In the ring at sequence modulo events_max. */
+/* In the ring, at event_slot of its sequence number. */
 struct event {
     uint64_t index;
     int64_t time_ms;

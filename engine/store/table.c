@@ -194,11 +194,25 @@ void table_touch(struct table *t, uint32_t block)
     t->marks[block] = t->touched;
 }
 
-void table_clear(struct table *t, uint32_t slot)
+/* False: the record is zero. This is known without reading its memory. */
+static bool may_be_in_use(const struct table *t, uint32_t slot)
 {
     uint32_t block = slot >> t->shift;
-    if (t->hashes[block] != 0 || (t->marks[block] & STALE_MARKS) != 0) {
+    return t->hashes[block] != 0 || (t->marks[block] & STALE_MARKS) != 0;
+}
+
+void table_clear(struct table *t, uint32_t slot)
+{
+    if (may_be_in_use(t, slot)) {
         memset(table_edit(t, slot), 0, t->record_size);
+    }
+}
+
+void table_move(struct table *t, uint32_t from, uint32_t to)
+{
+    if (may_be_in_use(t, from) && !block_is_zero(table_at(t, from), t->record_size)) {
+        memcpy(table_edit(t, to), table_at(t, from), t->record_size);
+        table_clear(t, from);
     }
 }
 

@@ -116,6 +116,9 @@ static inline void *table_edit(struct table *t, uint32_t slot)
 /* Zeroes a record. Touches nothing where nothing was ever written: an empty table stays empty. */
 void table_clear(struct table *t, uint32_t slot);
 
+/* Moves a record to a slot that is zero, and zeroes its former slot. An empty table stays empty, too. */
+void table_move(struct table *t, uint32_t from, uint32_t to);
+
 /* Hint: the record will be edited soon. */
 static inline void table_prefetch(const struct table *t, uint32_t slot)
 {

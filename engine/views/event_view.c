@@ -95,7 +95,8 @@ static void view_details(const struct engine *e, uint64_t sequence, struct order
 
 static void view_event(const struct engine *e, uint64_t sequence, struct event_view *out)
 {
-    const struct event *v = event_at(e, event_slot(e, sequence));
+    uint32_t slot = event_slot(e, sequence);
+    const struct event *v = event_at(e, slot);
     memset(out, 0, sizeof *out);
     out->sequence = sequence;
     out->index = v->index;
@@ -103,18 +104,17 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
     out->kind = (enum event_kind)v->kind;
     out->shard = v->shard;
     out->status = (enum order_status)v->status;
-    out->version =
-        (uint64_t)event_more_at(e, event_slot(e, sequence))->version_high << 8 | v->version;
+    out->version = (uint64_t)event_more_at(e, slot)->version_high << 8 | v->version;
     out->amount = v->amount;
     memcpy(out->currency, v->currency, sizeof out->currency);
     out->restocked = v->restocked != 0;
     out->rehearsal = (v->marks & EVENT_REHEARSED) != 0;
     if (event_is_about_stock(out->kind)) {
-        view_stock_change(e, event_stock_at(e, event_slot(e, sequence)), &out->stock);
+        view_stock_change(e, event_stock_at(e, slot), &out->stock);
         return;
     }
     if (out->kind == EVENT_SALE_CHANGED) {
-        sale_change_read(e, event_more_at(e, event_slot(e, sequence))->sale_change, out);
+        sale_change_read(e, event_more_at(e, slot)->sale_change, out);
         return;
     }
     if (v->member != 0) {
@@ -128,7 +128,7 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
     }
     view_payment(e, sequence, out);
     if (v->order == 0) {
-        const struct event_refund *part = event_refund_at(e, event_slot(e, sequence));
+        const struct event_refund *part = event_refund_at(e, slot);
         out->payment = text_get(e, v->text);
         out->reason = returnable_reason(v->result);
         out->review = returnable_review(v->result);
@@ -140,18 +140,18 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
     if ((order_at(e, v->order)->marks & ORDER_HAS_DETAILS) != 0) {
         view_details(e, sequence, &out->order);
     }
-    event_texts_get(e, event_slot(e, sequence), out->order.texts);
+    event_texts_get(e, slot, out->order.texts);
     if ((order_at(e, v->order)->marks & ORDER_HAS_EXTRAS) != 0) {
-        event_extras_get(e, event_slot(e, sequence), &out->order.extras);
+        event_extras_get(e, slot, &out->order.extras);
         out->order.amount = order_goods_amount(e, v->order) + extras_sum(&out->order.extras);
-        out->order.extras_version = event_extras_at(e, event_slot(e, sequence))->version;
+        out->order.extras_version = event_extras_at(e, slot)->version;
     }
     out->has_extras = (v->marks & EVENT_HAS_EXTRAS) != 0;
     out->order.payment_pending = (v->marks & EVENT_PAYMENT_PENDING) != 0;
     out->has_texts = (v->marks & EVENT_HAS_TEXTS) != 0;
     out->sale = out->order.sale;
     out->user = out->order.user;
-    const struct event_by *by = event_by_at(e, event_slot(e, sequence));
+    const struct event_by *by = event_by_at(e, slot);
     out->by = (struct str){by->name, by->size};
     if (is_refund(out->kind)) {
         out->reason = text_get(e, v->text);

@@ -5,13 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/command/capacity.h"
+
 #define LAG_MAX_MS 30000 /* PostgreSQL that is further behind needs somebody */
 #define LEADER     2u
 
 /* Holdfast__LimitUse.level */
 #define LIMIT_NEAR    1u
 #define LIMIT_REACHED 2u
-#define LIMITS_FORMAT 3u /* in which limits can be raised */
 
 struct judgement {
     cluster_problem_cb tell;
@@ -205,7 +206,7 @@ static void name_smaller(const struct cluster_view *v, const char *limit, uint64
 static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l,
                        cluster_problem_cb tell, void *ctx)
 {
-    char smaller[128], text[256], name[32];
+    char smaller[128], when[176], text[288], name[32];
     uint64_t room = 0;
     for (size_t i = 0; i < v->count; i++) {
         uint64_t of_member = room_of(&v->members[i], l->name);
@@ -219,15 +220,18 @@ static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l
         *at = '-';
     }
     name_smaller(v, l->name, room, smaller, sizeof smaller);
-    bool ready = smaller[0] == '\0';
-    if (ready && v->leader->format >= LIMITS_FORMAT) {
+    bool is_events = strcmp(l->name, engine_limit_name(LIMIT_EVENTS)) == 0;
+    uint32_t format = engine_limit_raise_format(is_events ? LIMIT_EVENTS : LIMIT_SKUS);
+    if (smaller[0] != '\0') {
+        snprintf(when, sizeof when, "once these were restarted with it, too: %s", smaller);
+    } else if (v->leader->format < format) {
+        snprintf(when, sizeof when, "with data format %" PRIu32 ": holdfastctl cluster format",
+                 format);
+    } else {
         return; /* it is about to be */
     }
-    snprintf(text, sizeof text, "%s goes up from %" PRIu64 " to %" PRIu64 " %s%s", name, l->max,
-             room,
-             ready ? "with data format 3: holdfastctl cluster format"
-                   : "once these were restarted with it, too: ",
-             smaller);
+    snprintf(text, sizeof text, "%s goes up from %" PRIu64 " to %" PRIu64 " %s", name, l->max, room,
+             when);
     tell(ctx, text);
 }
 

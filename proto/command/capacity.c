@@ -1,6 +1,7 @@
 #include "proto/command/capacity.h"
 
 #include "base/check.h"
+#include "proto/format_rules.h"
 
 const char *engine_limit_name(enum engine_limit l)
 {
@@ -9,6 +10,11 @@ const char *engine_limit_name(enum engine_limit l)
         "orders_max",  "idempotency_max", "leases_max", "events_max", "payments_to_return",
         "sale_changes"};
     return (unsigned)l < ARRAY_COUNT(names) ? names[l] : "unknown";
+}
+
+uint32_t engine_limit_raise_format(enum engine_limit l)
+{
+    return l == LIMIT_EVENTS ? rule_format(RULE_EVENTS_MAX_CAN_GROW) : 3;
 }
 
 uint32_t command_limits_get(const struct command_limits *l, enum engine_limit which)
@@ -26,7 +32,7 @@ void command_limits_set(struct command_limits *l, enum engine_limit which, uint3
 bool command_limits_raise(struct command_limits *l, const struct command_limits *by)
 {
     bool raised = false;
-    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_RAISABLE_MAX; i++) {
+    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_EVENTS; i++) {
         if (command_limits_get(by, i) > command_limits_get(l, i)) {
             command_limits_set(l, i, command_limits_get(by, i));
             raised = true;

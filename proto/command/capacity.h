@@ -22,8 +22,8 @@ enum engine_limit {
     LIMIT_SALE_CHANGES = 10, /* not yet persisted: BACKLOG_FULL, never a detail of CAPACITY */
 };
 const char *engine_limit_name(enum engine_limit l); /* "orders_max" */
-/* Those from LIMIT_SKUS to this one can be raised. That of events is the length of a ring. */
-#define LIMIT_RAISABLE_MAX LIMIT_LEASES
+/* Those from LIMIT_SKUS to LIMIT_EVENTS can be raised. Returns the data format that this needs. */
+uint32_t engine_limit_raise_format(enum engine_limit l);
 
 /* Agreed by all replicas: part of the replicated state. Those from skus_max to events_max stand in the order of enum
  * engine_limit. */
@@ -42,7 +42,7 @@ struct command_limits {
 };
 uint32_t command_limits_get(const struct command_limits *l, enum engine_limit which);
 void command_limits_set(struct command_limits *l, enum engine_limit which, uint32_t value);
-/* Raises each that can be raised and is larger in `by`. Returns whether there was one. */
+/* Raises each capacity that is larger in `by`. Returns whether there was one. */
 bool command_limits_raise(struct command_limits *l, const struct command_limits *by);
 
 #endif

@@ -598,7 +598,10 @@ static void code_body(struct codec *c, struct command *p)
         if (c->reading) {
             p->limits_raise = (struct command_limits){.skus_max = 0};
         }
-        code_limits(c, &p->limits_raise, LIMIT_RAISABLE_MAX);
+        code_limits(c, &p->limits_raise, LIMIT_LEASES);
+        if (CODE_MORE(c, p->limits_raise.events_max != 0)) {
+            code_u32(c, &p->limits_raise.events_max, 1, LIMIT_VALUE_MAX);
+        }
         return;
     }
     c->wrong = true; /* no such kind */

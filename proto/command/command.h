@@ -270,7 +270,7 @@ struct command {
         struct {
             uint32_t format; /* above FORMAT_INITIAL */
         } format_raise;
-        struct command_limits limits_raise; /* only those that can be raised: the others are 0 */
+        struct command_limits limits_raise; /* only the capacities; events_max may be 0 */
         struct command_recall order_recall;
         struct command_user_recall user_recall;
         struct {

@@ -47,6 +47,11 @@ static bool sets_exchanges(const struct command *c)
             recalled->exchanges_closed);
 }
 
+static bool raises_events_max(const struct command *c)
+{
+    return c->kind == COMMAND_LIMITS_RAISE && c->limits_raise.events_max != 0;
+}
+
 /* Of the texts of an order that the command carries or changes. */
 static uint32_t texts_format(const struct command *c)
 {
@@ -79,6 +84,7 @@ uint32_t command_format(const struct command *c)
         has_version_of_extras(c) ? 6 : FORMAT_INITIAL,
         sets_exchanges(c) ? 6 : FORMAT_INITIAL,
         c->kind == COMMAND_ORDER_REFUND && command_refund_states_both(c) ? 6 : FORMAT_INITIAL,
+        raises_events_max(c) ? engine_limit_raise_format(LIMIT_EVENTS) : FORMAT_INITIAL,
     };
     uint32_t format = FORMAT_INITIAL;
     for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {

@@ -553,9 +553,11 @@ NOT_NOW = (
     Problem("BACKLOG_FULL", 503, "The database is too far behind",
             Says("", "The request was not executed. Try again later.", "holdfastctl persist status"),
             fields=(RETRY,), result=22, try_again=True,
-            cause="PostgreSQL is down or slow, and the queue of events waiting for it is full. The request was not executed.",
+            cause="PostgreSQL is down or slow, and the queue of events waiting for it is full. Each unpaid order also "
+                  "takes a place in that queue. The request was not executed.",
             solution="Retry with the same key. An administrator must repair PostgreSQL, and the nodes then catch up "
-                     "automatically."),
+                     "automatically. If unpaid orders fill the queue, [raise](../operations/sizing.md#raise-a-limit) "
+                     "`events-max`."),
     Problem("CAPACITY", 503, "A capacity limit of the cluster is reached",
             Says("", "The request was not executed. The cluster has reached `limit`. An administrator can raise it or free "
                  "space.",

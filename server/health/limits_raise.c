@@ -30,15 +30,20 @@ struct limits_raise {
 };
 
 bool limits_raise_plan(const struct command_limits *in_force, const struct command_limits *rooms,
-                       size_t count, struct command_limits *out)
+                       size_t count, uint32_t format, struct command_limits *out)
 {
     struct command_limits least = count > 0 ? rooms[0] : *in_force;
     for (size_t i = 1; i < count; i++) {
-        for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_RAISABLE_MAX; l++) {
+        for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_EVENTS; l++) {
             uint32_t room = command_limits_get(&rooms[i], l);
             if (room < command_limits_get(&least, l)) {
                 command_limits_set(&least, l, room);
             }
+        }
+    }
+    for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_EVENTS; l++) {
+        if (format < engine_limit_raise_format(l)) {
+            command_limits_set(&least, l, 0);
         }
     }
     *out = *in_force;
@@ -52,7 +57,7 @@ static void peer_told_cb(void *ctx, uint64_t id, const Holdfast__NodeStatusResul
     struct limits_raise *r = ctx;
     struct room room = {.id = id};
     for (size_t i = 0; i < m->n_limits; i++) {
-        for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_RAISABLE_MAX; l++) {
+        for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_EVENTS; l++) {
             if (strcmp(m->limits[i]->name, engine_limit_name(l)) == 0) {
                 command_limits_set(&room.limits, l, (uint32_t)m->limits[i]->room);
             }
@@ -100,7 +105,7 @@ static void describe(const struct command_limits *from, const struct command_lim
 {
     size_t used = 0;
     text[0] = '\0';
-    for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_RAISABLE_MAX && used < size; l++) {
+    for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_EVENTS && used < size; l++) {
         uint32_t before = command_limits_get(from, l), after = command_limits_get(to, l);
         if (after > before) {
             used += (size_t)snprintf(text + used, size - used, "%s%s from %" PRIu32 " to %" PRIu32,
@@ -115,6 +120,9 @@ static void propose(struct limits_raise *r, const struct command_limits *limits,
     uint8_t encoded[256];
     struct command c = {.kind = COMMAND_LIMITS_RAISE, .scope = STR_LITERAL("sys")};
     c.limits_raise = *limits;
+    if (group_format(g) < engine_limit_raise_format(LIMIT_EVENTS)) {
+        c.limits_raise.events_max = 0; /* the command of that format has no such field */
+    }
     size_t size = command_encode(&c, encoded, sizeof encoded);
     CHECK(size > 0);
     r->proposed_ms = now_ms;
@@ -123,19 +131,19 @@ static void propose(struct limits_raise *r, const struct command_limits *limits,
 
 static void round_over(struct limits_raise *r, uint64_t now_ms)
 {
-    struct command_limits in_force, own, next, rooms[REPLICA_MEMBERS_MAX];
+    struct command_limits in_force, next, rooms[REPLICA_MEMBERS_MAX];
     char text[256];
     size_t count = gather_rooms(r, rooms);
     r->rooms_count = 0;
     engine_get_limits(r->group->engine, &in_force);
-    if (limits_raise_plan(&in_force, rooms, count, &next)) {
+    if (limits_raise_plan(&in_force, rooms, count, group_format(r->group), &next)) {
         describe(&in_force, &next, text, sizeof text);
         log_info("every member allows higher limits: raising %s", text);
         propose(r, &next, now_ms);
         return;
     }
-    engine_get_room(r->group->engine, &own);
-    describe(&in_force, &own, text, sizeof text);
+    (void)limits_raise_plan(&in_force, rooms, 1, group_format(r->group), &next);
+    describe(&in_force, &next, text, sizeof text);
     log_repeated(&r->waiting, LOG_LEVEL_INFO,
                  "this node is configured to raise %s: waiting until every member is restarted "
                  "with at least these limits (holdfastctl status)",
@@ -145,14 +153,13 @@ static void round_over(struct limits_raise *r, uint64_t now_ms)
 /* There is something to raise, as far as this node knows, and it may. */
 static bool is_wanted(const struct group *g)
 {
-    struct command_limits in_force, room;
-    if (g->role != REPLICA_LEADER || !g->ready || !engine_initialized(g->engine) ||
-        group_format(g) < 3) {
+    struct command_limits in_force, room, next;
+    if (g->role != REPLICA_LEADER || !g->ready || !engine_initialized(g->engine)) {
         return false;
     }
     engine_get_limits(g->engine, &in_force);
     engine_get_room(g->engine, &room);
-    return command_limits_raise(&in_force, &room);
+    return limits_raise_plan(&in_force, &room, 1, group_format(g), &next);
 }
 
 void limits_raise_tick(struct limits_raise *r, uint64_t now_ms, bool draining)

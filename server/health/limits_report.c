@@ -9,8 +9,7 @@
 #include "engine/cluster/limits.h"
 #include "engine/state/status.h"
 
-#define ADVICE_SIZE 256
-#define NAME_SIZE   32
+#define NAME_SIZE 32
 
 #define POSTGRES "see why PostgreSQL is behind: holdfastctl persist status"
 
@@ -19,7 +18,7 @@ static const struct words {
     const char *name; /* as an administrator calls it */
     const char *records;
     const char *refused;
-    const char *remedy; /* NULL: it can be raised */
+    const char *remedy; /* other than raising the limit; NULL: there is none */
     bool refuses_orders;
 } words[] = {
     [LIMIT_SKUS] = {"skus-max", "SKUs", "new SKUs are refused", NULL, false},
@@ -42,24 +41,35 @@ static const struct words {
 };
 _Static_assert(ARRAY_COUNT(words) == LIMITS_COUNT + 1, "words for each limit");
 
-static const char *remedy_of(const struct engine *e, const struct words *w)
+static void advise_raise(const struct engine *e, enum engine_limit limit, struct text *t)
 {
-    return w->remedy != NULL ? w->remedy
-           : engine_format(e) < 3
-               ? "to raise it, first raise the data format to 3: see holdfastctl cluster format"
-               : "to raise it, configure a higher value and restart the nodes one at a time";
+    uint32_t format = engine_limit_raise_format(limit);
+    text_appendf(t, "; to raise %s, ", words[limit].remedy != NULL ? "the limit" : "it");
+    if (engine_format(e) < format) {
+        text_appendf(t,
+                     "first raise the data format to %" PRIu32 ": see holdfastctl cluster format",
+                     format);
+    } else {
+        text_appendf(t, "configure a higher value and restart the nodes one at a time");
+    }
 }
 
-/* What is so, and what to do; empty: there is room. */
-static void advise(const struct engine *e, const struct limit_use *u, char out[static ADVICE_SIZE])
+/* Appends what is so and what to do, or nothing if there is room. */
+static void advise(const struct engine *e, const struct limit_use *u, struct text *t)
 {
     const struct words *w = &words[u->limit];
     bool reached = u->level == LIMIT_LEVEL_REACHED;
-    out[0] = '\0';
-    if (u->level != LIMIT_LEVEL_ROOM) {
-        snprintf(out, ADVICE_SIZE, "%s is %s: %" PRIu64 " of %" PRIu64 " %s. %s%s; %s", w->name,
+    if (u->level == LIMIT_LEVEL_ROOM) {
+        return;
+    }
+    text_appendf(t, "%s is %s: %" PRIu64 " of %" PRIu64 " %s. %s%s", w->name,
                  reached ? "reached" : "nearly reached", u->used, u->max, w->records,
-                 reached ? "Now " : "When it is reached, ", w->refused, remedy_of(e, w));
+                 reached ? "Now " : "When it is reached, ", w->refused);
+    if (w->remedy != NULL) {
+        text_appendf(t, "; %s", w->remedy);
+    }
+    if (u->limit <= LIMIT_EVENTS) {
+        advise_raise(e, u->limit, t);
     }
 }
 
@@ -81,11 +91,13 @@ void limits_report_fill(const struct engine *e, Holdfast__NodeStatusResult *m, s
         to->used = uses[i].used;
         to->max = uses[i].max;
         to->level = (uint32_t)uses[i].level;
-        to->room =
-            uses[i].limit <= LIMIT_RAISABLE_MAX ? command_limits_get(&room, uses[i].limit) : 0;
+        to->room = uses[i].limit <= LIMIT_EVENTS ? command_limits_get(&room, uses[i].limit) : 0;
         to->refuses_orders = words[uses[i].limit].refuses_orders;
-        to->advice = arena_alloc(arena, ADVICE_SIZE);
-        advise(e, &uses[i], to->advice);
+        struct text advice = TEXT_INIT;
+        advise(e, &uses[i], &advice);
+        to->advice = arena_alloc(arena, advice.len + 1);
+        memcpy(to->advice, text_cstring(&advice), advice.len + 1);
+        text_close(&advice);
         m->limits[m->n_limits++] = to;
     }
 }
@@ -93,15 +105,15 @@ void limits_report_fill(const struct engine *e, Holdfast__NodeStatusResult *m, s
 void limits_report_write_lines(const struct engine *e, struct text *lines)
 {
     struct limit_use uses[LIMITS_COUNT];
-    char advice[ADVICE_SIZE];
     if (!engine_initialized(e)) {
         return;
     }
     engine_read_limits(e, uses);
     for (size_t i = 0; i < LIMITS_COUNT; i++) {
-        advise(e, &uses[i], advice);
-        if (advice[0] != '\0') {
-            text_appendf(lines, "[!]%s\n", advice);
+        if (uses[i].level != LIMIT_LEVEL_ROOM) {
+            text_appendf(lines, "[!]");
+            advise(e, &uses[i], lines);
+            text_appendf(lines, "\n");
         }
     }
 }

@@ -22,10 +22,13 @@ void make_limits(struct generator *g, struct command *c)
 {
     struct command_limits now;
     engine_get_limits(g->engine, &now);
-    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_RAISABLE_MAX; i++) {
+    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_LEASES; i++) {
         bool rises = i == LIMIT_SKUS ? is_hostile(g) : one_in(g, 3);
         uint32_t more = rises ? 1 + below(g, 3) : 0;
         command_limits_set(&c->limits_raise, i, command_limits_get(&now, i) + more);
+    }
+    if (format_has_rule(g->format, RULE_EVENTS_MAX_CAN_GROW) && one_in(g, 2)) {
+        c->limits_raise.events_max = now.events_max + below(g, 9);
     }
 }
 

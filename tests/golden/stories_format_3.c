@@ -178,7 +178,7 @@ static void story_cluster(struct life *l)
     (void)life_submit(l, &ack);
     (void)life_place_order(l, l->user, 1);
     struct command raise = {.kind = COMMAND_LIMITS_RAISE};
-    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_RAISABLE_MAX; i++) {
+    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_LEASES; i++) {
         command_limits_set(&raise.limits_raise, i, 1);
     }
     raise.limits_raise.leases_max = 2 + below(l, 3);

@@ -184,10 +184,11 @@ class Limits(unittest.TestCase):
         node.options = ["--config", str(config)]
         node.start()
         cluster.wait_ready()
-        config.write_text(f"users-max = {MORE}\nevents-max = 2000000\norders-max = 5\n")
+        config.write_text(f"users-max = {MORE}\nevents-max = 2000000\norders-max = 5\nshards = 2\n")
         node.signal(signal.SIGHUP)
         said = [r"users-max = 1500 takes effect once every node is restarted with it; until then this cluster has 1000",
-                r"events-max = 2000000 has no effect: this cluster was created with 1000000, which cannot be changed",
+                r"events-max = 2000000 takes effect once every node is restarted with it.*; until then this cluster has 1000000",
+                r"shards = 2 has no effect: this cluster was created with \d+, which cannot be changed",
                 r"orders-max = 5 has no effect: this cluster has 4000000, and limits are never lowered"]
         for line in said:
             node.process.wait_for(line)

@@ -118,6 +118,58 @@ def make_events(cluster):
         wait_persisted(cluster)
 
 
+def test_events_max_is_raised():
+    """The ring has wrapped, and the second raise finds events that PostgreSQL lacks. The log and a backup replay both."""
+    def events_max():
+        limits = (cluster.ctl_json("status", status=None) or {}).get("limits") or []
+        return next((limit["max"] for limit in limits if limit["name"] == "events_max"), None)
+
+    def restart(configured):
+        cluster.node(1).kill()
+        cluster.node(1).start("--events-max", str(configured))
+
+    def fill_with_unpaid_orders(name):
+        for count in range(40):
+            if not cluster.ctl_succeeds("order", "place", "launch", "--user", f"{name}-{count}", "--line", "thing"):
+                return count
+        raise AssertionError("the backlog does not fill")
+
+    with PrivatePostgres() as server:
+        url = server.migrated_database(BUILD)
+        with node(url, "--events-max", "16", "--shards", "2") as cluster:
+            persist_first_order(cluster)
+            cluster.start_backup(cluster.path("backup"))
+            for count in range(20):
+                cluster.wait("the backlog has room", lambda key=f"delivery-{count}": cluster.ctl_succeeds(
+                    "sku", "adjust", "thing", "+1", "--idempotency-key", key))
+            server.run("crash")
+            assert fill_with_unpaid_orders("first") < 8
+            cluster.ctl("status", status=None, says="to raise the limit, first raise the data format to 7")
+            server.run("start")
+            restart(32)
+            cluster.node(1).process.wait_for("events-max = 32 takes effect .* the data format is at least 7")
+            wait_persisted(cluster)
+            cluster.ctl("status", status=None, says="events-max goes up from 16 to 32 with data format 7")
+            cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
+            cluster.wait("the limit goes up", lambda: events_max() == 32)
+
+            server.run("crash")
+            fill_with_unpaid_orders("second")
+            cluster.ctl("status", status=None, says="to raise the limit, configure a higher value")
+            restart(64)
+            cluster.wait("the limit goes up again", lambda: events_max() == 64)
+            assert fill_with_unpaid_orders("third") >= 14
+            restart(16)
+            server.run("start")
+            cluster.wait("the limit stays", lambda: events_max() == 64)
+            wait_persisted(cluster)
+            cluster.ctl("audit", "--postgres-url", url, says="all green")
+            index = cluster.ctl_json("sku", "put", "last")["log_index"]
+            cluster.wait("the backup replays all of it", lambda: any(
+                row["to_index"] >= index for row in cluster.ctl_json("backup", "verify", cluster.path("backup"), status=None)))
+            cluster.ctl("backup", "verify", cluster.path("backup"))
+
+
 class Backup:
     """A copy of a database of a server, which later takes its place."""
 

@@ -68,7 +68,9 @@ static const struct command_limits large = {90, 90, 900, 900, 900, 900, 90, 0, 0
 static void begin(struct world *w, struct command_limits limits, uint32_t format)
 {
     *w = (struct world){.engine = engine_create(), .roomy = engine_create(), .time_ms = 1000};
-    engine_make_room(w->roomy, &large);
+    struct command_limits room = large;
+    room.events_max = 2000;
+    engine_make_room(w->roomy, &room);
     struct command c = {.kind = COMMAND_INIT, .init = {.shards = 1, .limits = limits}};
     assert_int_equal(apply(w, c).result, RESULT_OK);
     c = (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {format}};
@@ -341,6 +343,98 @@ static void test_raise_needs_its_format(void **state)
     end(&w);
 }
 
+#define RING 24
+
+static struct reply raise_events(struct world *w, uint32_t events_max)
+{
+    return raise(w, (struct command_limits){1, 1, 1, 1, 1, 1, 1, events_max, 0, 0});
+}
+
+static void acknowledge(struct world *w, uint64_t sequence)
+{
+    struct command c = {.kind = COMMAND_PERSIST_ACK};
+    c.persist_ack.count = 1;
+    c.persist_ack.acks[0].sequence = sequence;
+    assert_int_equal(apply(w, c).result, RESULT_OK);
+}
+
+/* Makes one event whose side tables are in use. It adds as many units as its sequence number says. */
+static enum result add_stock_event(struct world *w)
+{
+    char key[32];
+    uint64_t sequence = engine_events_next(w->engine);
+    snprintf(key, sizeof key, "stock-%llu", (unsigned long long)w->index);
+    struct command c = {.kind = COMMAND_STOCK_ADJUST,
+                        .key = str_from(key),
+                        .stock_adjust = {.sku = STR_LITERAL("A"), .delta = (int64_t)sequence}};
+    return (enum result)apply(w, c).result;
+}
+
+/* Reads the events of add_stock_event, from this one to the newest. */
+static void expect_stock_events(const struct world *w, uint64_t from)
+{
+    for (uint64_t sequence = from; sequence < engine_events_next(w->engine); sequence++) {
+        struct event_view v;
+        assert_int_equal(engine_read_events(w->engine, sequence, &v, 1), 1);
+        assert_int_equal(v.stock.change, sequence);
+    }
+    expect_sound(w->engine);
+    assert_true(engine_digest(w->engine) == engine_digest(w->roomy));
+}
+
+/* Fills the ring with kept events, and with 10 that PostgreSQL lacks. */
+static void turn_ring(struct world *w, uint32_t events)
+{
+    for (uint32_t i = 0; i < events + 10; i++) {
+        assert_int_equal(add_stock_event(w), RESULT_OK);
+        if (i < events) {
+            acknowledge(w, engine_events_next(w->engine) - 1);
+        }
+    }
+}
+
+/* At every position of a ring that has wrapped. With a small raise, the moved events wrap again. */
+static void test_raise_keeps_events(void **state)
+{
+    (void)state;
+    static const uint32_t steps[] = {1, 7, 3 * RING};
+    for (uint32_t round = 0; round < RING * ARRAY_COUNT(steps); round++) {
+        struct world w;
+        uint32_t events_max = RING;
+        begin(&w, (struct command_limits){4, 4, 9, 9, 9, 900, 2, RING, 8, RETENTION_MS}, 7);
+        for (int raises = 0; raises < 2; raises++) {
+            turn_ring(&w, events_max + round % RING);
+            block_store_checkpoint(&w.store, w.engine); /* the next one has only what changes */
+            uint64_t oldest = engine_events_oldest(w.engine);
+            assert_true(oldest < engine_events_first(w.engine));
+            events_max += steps[round / RING];
+            assert_int_equal(raise_events(&w, events_max).result, RESULT_OK);
+            restart(&w);
+            acknowledge(&w, oldest - 1); /* PostgreSQL has lost the kept events */
+            assert_int_equal(engine_events_first(w.engine), oldest);
+            expect_stock_events(&w, oldest);
+            while (add_stock_event(&w) == RESULT_OK) {
+            }
+            assert_true(engine_events_next(w.engine) - oldest >= events_max - events_max / 16);
+            expect_stock_events(&w, oldest);
+            acknowledge(&w, engine_events_next(w.engine) - 1);
+        }
+        end(&w);
+    }
+}
+
+static void test_raise_of_events_needs_its_format(void **state)
+{
+    (void)state;
+    struct world w;
+    struct command_limits now;
+    begin(&w, (struct command_limits){4, 4, 10, 10, 10, 10, 2, 64, 8, RETENTION_MS}, 6);
+    assert_int_equal(raise_events(&w, 65).result, RESULT_INVALID);
+    engine_get_limits(w.engine, &now);
+    assert_int_equal(now.events_max, 64);
+    end(&w);
+}
+
 static void note_refund(struct world *w, unsigned number)
 {
     char payment[24];
@@ -404,6 +498,8 @@ int main(void)
         cmocka_unit_test(test_raise_while_memory_is_warmed),
         cmocka_unit_test(test_raise_never_lowers),
         cmocka_unit_test(test_raise_needs_its_format),
+        cmocka_unit_test(test_raise_keeps_events),
+        cmocka_unit_test(test_raise_of_events_needs_its_format),
         cmocka_unit_test(test_raise_keeps_refunds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

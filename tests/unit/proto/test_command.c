@@ -616,6 +616,24 @@ static void test_every_command_has_its_format(void **state)
     assert_int_equal(command_format(&c), 2);
 }
 
+/* A raise that leaves events_max out keeps the bytes of format 3. */
+static void test_raise_of_events_max(void **state)
+{
+    (void)state;
+    uint8_t data[COMMAND_SIZE_MAX];
+    struct command c = command_sample(COMMAND_LIMITS_RAISE);
+    struct command decoded;
+    size_t without = command_encode(&c, data, sizeof data);
+    c.limits_raise.events_max = 77;
+    size_t size = command_encode(&c, data, sizeof data);
+    assert_int_equal(size, without + sizeof(uint32_t));
+    assert_int_equal(command_decode(&decoded, data, size), 0);
+    assert_int_equal(decoded.limits_raise.events_max, 77);
+    assert_int_equal(command_format(&decoded), 7);
+    memset(data + without, 0, sizeof(uint32_t));
+    assert_int_not_equal(command_decode(&decoded, data, size), 0);
+}
+
 /* What people write about an order stands behind its price, and has no bytes where there is none. */
 static void test_texts_of_an_order(void **state)
 {
@@ -673,6 +691,7 @@ int main(void)
         cmocka_unit_test(test_identifier_bytes),
         cmocka_unit_test(test_largest_commands_fit),
         cmocka_unit_test(test_every_command_has_its_format),
+        cmocka_unit_test(test_raise_of_events_max),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -45,8 +45,8 @@ struct size {
     struct gateway_size gateway;
 };
 
-/* events-max cannot be raised later, so it gets a large share. In a sale, each buyer can leave several refusals under
- * idempotency keys. */
+/* An unpaid order takes two events, so events-max is larger than orders-max. In a sale, each buyer can leave several
+ * refusals under idempotency keys. */
 /* clang-format off */
 #define LIMITS(skus, sales, users, orders, idempotency, leases, events) \
     {.skus_max = (skus), .sales_max = (sales), .users_max = (users), .eligibilities_max = (users), \

@@ -27,7 +27,7 @@ static void stage(void *ctx, const struct engine_block *block)
 
 static struct engine *load(struct run *r, uint64_t index, uint64_t digest)
 {
-    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_RAISABLE_MAX; i++) { /* or none */
+    for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_EVENTS; i++) { /* or none */
         command_limits_set(&r->store.room, i, one_in(r, 2) ? below(r, 100) : 0);
     }
     struct engine *e = block_store_load(&r->store, index, digest, one_in(r, 2));
