@@ -136,6 +136,11 @@ const struct offer *sale_offer(const struct engine *e, uint32_t sale, uint32_t s
     return NULL;
 }
 
+bool sale_can_reopen(const struct engine *e, const struct sale *s)
+{
+    return format_in_force(e, 2) && s->due_ms > e->root->time_ms && s->due_ms < SALE_PARKED;
+}
+
 int64_t sale_retention_end(const struct engine *e, uint32_t sale, int64_t end_ms)
 {
     int64_t closes_ms = sale != 0 ? sale_at(e, sale)->closes_ms : 0;

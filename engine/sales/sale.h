@@ -42,6 +42,8 @@ enum granted_by sale_granted_by(const struct engine *e, uint32_t sale);
 const struct offer *sale_offer(const struct engine *e, uint32_t sale, uint32_t sku);
 /* When a record of the sale may be forgotten that ended at end_ms. */
 int64_t sale_retention_end(const struct engine *e, uint32_t sale, int64_t end_ms);
+/* Whether a closed sale still has all its per-user data, without which it must stay closed. */
+bool sale_can_reopen(const struct engine *e, const struct sale *s);
 /* An order of the sale is in memory again: its member stays until that has left. */
 void sale_count_recalled(struct engine *e, uint32_t sale);
 /* Something that the sale was parked for is gone. */

@@ -177,8 +177,7 @@ void sale_note_change(struct engine *e, uint32_t sale, const struct sale_terms *
  * that was closed by hand only opens when that is asked for. */
 static bool may_go_on(const struct engine *e, const struct sale *s, const struct command_sale *d)
 {
-    return format_in_force(e, 2) && s->due_ms > e->root->time_ms && s->due_ms < SALE_PARKED &&
-           (s->closed == 0 || d->reopen);
+    return sale_can_reopen(e, s) && (s->closed == 0 || d->reopen);
 }
 
 static void sale_reply(const struct engine *e, const struct sale *s, struct reply *r)

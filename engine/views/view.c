@@ -98,6 +98,7 @@ static void view_options(const struct engine *e, uint32_t slot, struct sale_view
     const struct sale *sale = sale_at(e, slot);
     const struct sale_more *more = sale_more_at(e, slot);
     const struct sale_line *line = sale_line_at(e, slot);
+    out->cannot_reopen = out->phase == SALE_CLOSED && !sale_can_reopen(e, sale);
     const struct sale_settings *settings = sale_settings_at(e, slot);
 #define EARLY(kind, member, record, field, ...) out->member = (SALE_TYPE_##kind)(record)->field;
 #define LATER(kind, member, ...)                out->member = (SALE_TYPE_##kind)settings->member;

@@ -350,9 +350,11 @@ static const char *request_detail(const struct exchange *x, const struct reply *
                "returns.";
     }
     struct command c;
-    bool names_sku = r->result == RESULT_NOT_FOUND && r->detail == SUBJECT_SKU &&
-                     command_decode(&c, x->command.bytes, x->command.size) == 0;
-    return names_sku ? problem_of_command(r, &c, text) : NULL;
+    bool names_sku = r->result == RESULT_NOT_FOUND && r->detail == SUBJECT_SKU;
+    bool changes_closed_sale = r->result == RESULT_SALE_CLOSED && x->caller.role != ROLE_USER;
+    bool has_command = (names_sku || changes_closed_sale) && x->command.size > 0 &&
+                       command_decode(&c, x->command.bytes, x->command.size) == 0;
+    return has_command ? problem_of_command(r, &c, text) : NULL;
 }
 
 bool response_is_first_try(const struct exchange *x)

@@ -141,6 +141,10 @@ const char *problem_of_command(const struct reply *r, const struct command *c,
                  (int)sku.len, sku.ptr);
         return text;
     }
+    if (r->result == RESULT_SALE_CLOSED && c != NULL && c->kind == COMMAND_SALE_PUT) {
+        return "The sale has ended, or this closing time has passed. Once a sale's retention time "
+               "is over, it cannot be reopened: choose a new ID.";
+    }
     return r->result == RESULT_IDEMPOTENCY_KEY_REUSED && c != NULL &&
                    c->kind == COMMAND_PAYMENT_APPLY
                ? "The payment was already reported with a different order or amount, or it has "

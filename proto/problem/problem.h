@@ -27,6 +27,10 @@ enum problem problem_of_result(enum result r);
  * messages with that status name the cause. */
 #define PROBLEM_UNKNOWN_REQUEST "this version does not know the request"
 
+/* About a sale with cannot_reopen. */
+#define PROBLEM_SALE_IS_FINAL                                                                      \
+    "The sale has ended and can no longer be reopened. Choose a new ID for the next sale."
+
 #define PROBLEM_RETRY_MS 1000 /* for refusals that an operator or the database must end */
 
 /* A field of one problem, besides those that all problems have. */

@@ -216,14 +216,13 @@ STATE = (
                   "that has none.",
             solution="Read the resource again, apply your change to the current version, and resend the request."),
     Problem("SALE_CLOSED", 409, "The sale has ended",
-            Says(ctl="holdfastctl sale reopen SALE --closes +1h, to continue selling"),
             cases={  # before data format 2
                 "r->sale_phase != SALE_CLOSED":
                     Says("The sale has not ended, but its eligibility window has closed.")}, result=6,
             cause="The sale has reached its closing time, or an administrator has closed it. If `field` is `/closes_at`, "
                   "your change would end the sale immediately.",
             solution="The buyer can do nothing. An administrator can [reopen the sale](routes.md#reopen-a-closed-sale), by "
-                     "default for one day after its closing time."),
+                     "default for one day after its closing time. After that, choose a new ID for the next sale."),
     Problem("SALE_PAUSED", 409, "The sale is paused",
             Says("", "Try again later, with a new Idempotency-Key.", "holdfastctl sale resume SALE"), result=7,
             cause="An administrator has paused the sale.",

@@ -127,6 +127,7 @@ static const struct record_field sale[] = {
     {SALE(NULL, claims_version, SHOW_PLAIN)},
     {SALE(NULL, rights_exhausted, SHOW_PLAIN)},
     {SALE(NULL, draw_stage, SHOW_PLAIN)},
+    {SALE(NULL, cannot_reopen, SHOW_PLAIN)},
     {SALE(NULL, draw_entries, SHOW_PLAIN)},
     {SALE(NULL, draw_value, SHOW_PLAIN)},
 };

@@ -46,6 +46,7 @@ struct sale_view {
     uint64_t waiting;                           /* people in the line */
     struct str draw_source, draw_value;
     enum draw_stage draw_stage;
+    bool cannot_reopen;           /* it is closed, and its retention time has passed */
     uint64_t draw_entries;        /* of the sealed list */
     const uint8_t *draw_seal;     /* its SHA-256, 32 bytes; NULL: it is not sealed yet */
     struct command_claims claims; /* that users' tokens must have */

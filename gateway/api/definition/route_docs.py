@@ -404,7 +404,7 @@ SALES = {
         orders still count against their limits.
 
         Both are possible until `closes_at` plus the retention time (24 hours by default). After that the cluster discards the
-        sale's per-user data, and the response is `SALE_CLOSED`.
+        sale's per-user data, and the response is `SALE_CLOSED`. The next sale then needs a new ID.
         """,
         problems=SALE_CHANGE_PROBLEMS),
     "clearSale": Doc(

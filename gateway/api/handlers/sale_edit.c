@@ -37,15 +37,32 @@ static void answer(struct exchange *x, const struct command_sale *s, uint64_t ve
     body_send(x, &w, version == 1 && s->expected_version == 0 ? 201 : 200);
 }
 
-/* False after answering. A refusal that is about one field of the body says so; but not under a key, for what a replay
+static bool is_final(const Holdfast__Response *r)
+{
+    return r != NULL && r->status == HOLDFAST__STATUS__STATUS_OK && r->sales != NULL &&
+           r->sales->n_items > 0 && r->sales->items[0]->cannot_reopen;
+}
+
+static void refuse_closed_sale(struct exchange *x, const Holdfast__Response *r)
+{
+    problem_send(x, PROBLEM_SALE_CLOSED, NULL, is_final(r) ? PROBLEM_SALE_IS_FINAL : NULL);
+}
+
+static void refuse_closing_time(struct exchange *x, const Holdfast__Response *r)
+{
+    problem_send(x, PROBLEM_SALE_CLOSED, "/closes_at",
+                 is_final(r) ? PROBLEM_SALE_IS_FINAL
+                             : "This time is in the past, so the sale would close immediately.");
+}
+
+/* False after answering, or after beginning the read that explains SALE_CLOSED. A refusal that is about one field of the body says so; but not under a key, for what a replay
  * gives must not depend on what is read here. */
 static bool succeeded(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    bool has_field = x->key.len == 0 && (x->edit == NULL || !x->edit->offer);
-    if (has_field && r != NULL && r->result == RESULT_SALE_CLOSED &&
-        c->sale_put.closes_ms <= r->time_ms) {
-        problem_send(x, PROBLEM_SALE_CLOSED, "/closes_at",
-                     "This time is in the past, so the sale would close immediately.");
+    if (x->key.len == 0 && r != NULL && r->result == RESULT_SALE_CLOSED) {
+        bool has_field =
+            (x->edit == NULL || !x->edit->offer) && c->sale_put.closes_ms <= r->time_ms;
+        read_sale(x, UPSTREAM_ALL, has_field ? refuse_closing_time : refuse_closed_sale);
         return false;
     }
     if (!upstream_succeeded(x, c, r)) {

@@ -10,7 +10,7 @@ import harness
 from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres
-from holdfastctl import UNREACHABLE
+from holdfastctl import REFUSED, UNREACHABLE
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
@@ -61,6 +61,38 @@ class OldOrders(unittest.TestCase):
         self.forget(orders_left=0)
         me = status()
         self.assertEqual((me["state"], me["order"]["order_id"]), ("paid", second))
+
+    def test_advice_for_a_closed_sale(self):
+        """Reopening is advised only while it works."""
+        def advice(*words):
+            return self.cluster.ctl(*words, status=REFUSED, says="SALE_CLOSED").stderr
+
+        def problem(method, path, body, **more):
+            return self.stage.expect(409, method, path, body, who="admin", listener="admin", **more).json
+
+        self.start()
+        self.short_sale("old", "A")
+        said = advice("sale", "put", "old", "--opens", "2020-01-01T00:00:00Z", "--closes", "2020-01-02T00:00:00Z")
+        self.assertIn("with a later time", said)
+        self.cluster.ctl("sale", "close", "old", "--yes")
+        commands = (("sale", "put", "old", "--closes", "+1h"), ("sale", "resume", "old"),
+                    ("order", "place", "old", "--user", "ann", "--line", "A"))
+        for command in commands:
+            self.assertIn("try: holdfastctl sale reopen old --closes", advice(*command))
+        self.assertNotIn("detail", problem("PATCH", "/v1/sales/old", {"title": "Again"}))
+
+        self.forget(orders_left=0)
+        for command in (*commands, ("sale", "reopen", "old"), ("sale", "reopen", "old", "--closes", "+1h")):
+            said = advice(*command)
+            self.assertIn("Choose a new ID", said)
+            self.assertNotIn("try:", said)
+        later = {"closes_at": "2130-01-01T00:00:00Z"}
+        any_version = {"If-Match": "*"}
+        for request in (("PATCH", "/v1/sales/old", {"title": "Again"}), ("PATCH", "/v1/sales/old", later),
+                        ("POST", "/v1/sales/old/reopen", later), ("PATCH", "/v1/sales/old/offers/A", {"unit_price": 9})):
+            self.assertIn("Choose a new ID", problem(*request)["detail"])
+        sale = {"currency": "EUR", "opens_at": "2129-01-01T00:00:00Z", **later, "offers": [{"sku": "A", "unit_price": 9}]}
+        self.assertIn("choose a new ID", problem("PUT", "/v1/sales/old", sale, key="again", headers=any_version)["detail"])
 
     def test_one_order(self):
         self.start(nodes=3)

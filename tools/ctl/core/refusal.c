@@ -97,6 +97,29 @@ static void hint(const struct ctl *ctl, const char *next)
     text_close(&out);
 }
 
+/* The reply does not say whether a closed sale can be reopened, so the sale is read. Only operands name it here. */
+static void advise_on_closed_sale(struct ctl *ctl, const struct reply *r, const struct command *c,
+                                  const char **why, const char **next)
+{
+    Holdfast__Response *response = NULL;
+    const char *wrong;
+    const struct ctl_value *id = parse_find(&ctl->arguments, "SALE");
+    bool is_read = id != NULL && id->text != NULL &&
+                   ctl_ask_quietly(ctl, ASK(GET_SALE, NULL, CLIENT_TARGET_LEADER), &response,
+                                   &wrong) == CTL_OK;
+    const Holdfast__Sale *sale = is_read ? response->sales->items[0] : NULL;
+    if (sale != NULL && sale->cannot_reopen) {
+        *why = PROBLEM_SALE_IS_FINAL;
+    } else if (c != NULL && c->kind == COMMAND_SALE_PUT && c->sale_put.closes_ms <= r->time_ms) {
+        *why = "This closing time has passed.";
+        *next = "the same command with a later time, such as --closes +1h";
+    } else if (sale != NULL) {
+        *why = NULL;
+        *next = "holdfastctl sale reopen SALE --closes +1h, to continue selling";
+    }
+    ctl_free(response);
+}
+
 void ctl_refused(struct ctl *ctl, const struct reply *r, const struct command *c)
 {
     char sentence[PROBLEM_TEXT_SIZE], next[PROBLEM_TEXT_SIZE];
@@ -104,6 +127,9 @@ void ctl_refused(struct ctl *ctl, const struct reply *r, const struct command *c
     const struct problem_info *info = problem_info(problem_of_result((enum result)r->result));
     struct problem_says says = problem_says_of(r);
     const char *why = problem_of_command(r, c, sentence);
+    if (r->result == RESULT_SALE_CLOSED && r->sale_phase == SALE_CLOSED) {
+        advise_on_closed_sale(ctl, r, c, &why, &says.next);
+    }
     why = why != NULL         ? why
           : says.text != NULL ? problem_fill(r, says.text, sentence)
                               : info->title;

@@ -167,7 +167,7 @@ static const struct ctl_command rows[] = {
      "apply.\n"
      "\n"
      "A sale can be reopened until the cluster discards its per-user data, by default 24 hours\n"
-     "after the sale ends.",
+     "after the sale ends. After that, choose a new ID for the next sale.",
      "holdfastctl sale reopen launch --closes +2h\n",
      OPERANDS(SALE_OPERAND),
      OPTIONS({"closes", CTL_TIME, "TIME", "new closing time; default: unchanged"}, EXPECTED_VERSION),
