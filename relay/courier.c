@@ -222,7 +222,7 @@ static void send_events(struct courier *c, uint64_t now_ms)
  * logs and wake those that run on demand. */
 static void check_idle_sink(struct courier *c, uint64_t now_ms)
 {
-    if (strcmp(name_of(c), SINK_CHECKOUT_NAME) != 0) {
+    if (!sink_is_checkout(name_of(c), c->config.sink.url)) {
         return;
     }
     if (window_in_flight(c->window) > 0 || c->backoff.tried.away) {

@@ -1,6 +1,8 @@
 /* See sink_health.h. */
 #include "net/client/sink_health.h"
 
+#include <string.h>
+
 #define LAG_MAX_MS 30000
 
 struct sink_health sink_health_of(const Holdfast__Sink *s)
@@ -19,4 +21,29 @@ struct sink_health sink_health_of(const Holdfast__Sink *s)
         return (struct sink_health){"refusing", "refuses some events"};
     }
     return (struct sink_health){"delivering", NULL};
+}
+
+bool sink_has_checkout_path(const char *url)
+{
+    size_t size = strlen(SINK_CHECKOUT_PATH);
+    size_t end = strcspn(url, "?#");
+    if (end > 0 && url[end - 1] == '/') {
+        end--;
+    }
+    return strncmp(url, "http", strlen("http")) == 0 && end >= size &&
+           memcmp(url + end - size, SINK_CHECKOUT_PATH, size) == 0;
+}
+
+bool sink_is_checkout(const char *name, const char *url)
+{
+    return strcmp(name, SINK_CHECKOUT_NAME) == 0 && sink_has_checkout_path(url);
+}
+
+enum sink_receiver sink_receiver_of(const Holdfast__Sink *s)
+{
+    if (strcmp(s->receiver, "checkout") == 0) {
+        return SINK_RECEIVER_CHECKOUT;
+    }
+    bool has_name = strcmp(s->kind, "webhook") == 0 && strcmp(s->name, SINK_CHECKOUT_NAME) == 0;
+    return has_name && s->receiver[0] == '\0' ? SINK_RECEIVER_UNKNOWN : SINK_RECEIVER_OTHER;
 }

@@ -4,8 +4,23 @@
 
 #include "net/client/cluster_health.h"
 
-/* The checkout service is recognized by this name of its webhook. */
 #define SINK_CHECKOUT_NAME "checkout"
+#define SINK_CHECKOUT_PATH "/events/holdfast"
+
+/* Whether the path of a webhook's URL ends like that of the checkout service. */
+bool sink_has_checkout_path(const char *url);
+
+/* The checkout service is recognized by the name and the path of its webhook, because a shop may use either for a receiver
+ * of its own. Nodes cannot read URLs, so holdfast.sink_status() applies the same rule for them. */
+bool sink_is_checkout(const char *name, const char *url);
+
+enum sink_receiver {
+    SINK_RECEIVER_OTHER,
+    SINK_RECEIVER_CHECKOUT,
+    SINK_RECEIVER_UNKNOWN, /* it has the name, and the node or the schema is too old to say more */
+};
+
+enum sink_receiver sink_receiver_of(const Holdfast__Sink *s);
 
 struct sink_health {
     const char *state;   /* "delivering", "refusing", "behind", "away" or "disabled" */

@@ -754,6 +754,8 @@ SCHEMAS: dict[str, Schema] = {
         "events_refused!": field(INT, "refused events that will be retried"),
         "events_waiting!": field(INT, "events waiting behind a refused event of the same order"),
         "events_dead!": field(INT, "events whose automatic retries have ended; an administrator must retry or skip them"),
+        "checkout_service": field(FLAG, "whether the receiver is the checkout service; absent if that is not known during "
+                                        "an upgrade"),
     }),
     "SinkPage": record({
         "items!": field(list_of("Sink"), "all event receivers"),

@@ -1,10 +1,10 @@
 /* Who returns the money of a refund: the staff, or the checkout service. If both do, the buyer is refunded twice.
  *
- * The service is recognized by the name of its webhook, as in tools/ctl/cluster/sinks.c. The list of webhooks comes from
- * PostgreSQL. Until it has been read once, the advice covers both cases. */
+ * The list of webhooks says which of them is the service. It comes from PostgreSQL. Until it has been read once, and
+ * while an upgrade leaves the question open, the advice covers both cases. */
 import { ask } from "./api.js"
 
-export const isCheckout = sink => sink.kind === "webhook" && sink.name === "checkout"
+export const isCheckout = sink => sink.checkout_service === true
 
 /* before, after: around a refund. late: about a payment for a cancelled order. listed: about the payments to refund. */
 const BY_STAFF = {
@@ -35,7 +35,11 @@ let advice = BY_EITHER
 
 export async function readSinks() {
     const { items } = await ask("/v1/sinks")
-    advice = items.some(isCheckout) ? BY_CHECKOUT : BY_STAFF
+    if (items.some(isCheckout)) {
+        advice = BY_CHECKOUT
+    } else {
+        advice = items.every(sink => sink.checkout_service === false) ? BY_STAFF : BY_EITHER
+    }
     return items
 }
 

@@ -53,11 +53,13 @@ static const struct list {
                        " FROM holdfast.refunds WHERE order_id = $order AND shard = $shard",
                        "sequence DESC",
                        "SELECT count(*) FROM holdfast.orders WHERE id = $order AND shard = $shard"},
+    /* Not every schema has the column receiver. */
     [HISTORY_SINKS] = {&holdfast__sink__descriptor,
                        "SELECT sink AS name, kind, trouble, enabled, trouble_ms AS away_ms,"
                        " trouble_ms IS NOT NULL AS away, lag_ms, retry, waiting, dead,"
-                       " coalesce(events, numbers_behind / $shards) AS pending"
-                       " FROM holdfast.sink_status()",
+                       " coalesce(events, numbers_behind / $shards) AS pending,"
+                       " to_jsonb(s) ->> 'receiver' AS receiver"
+                       " FROM holdfast.sink_status() s",
                        "name", "1"},
     [HISTORY_AUDIT] =
         {&holdfast__audit_entry__descriptor,

@@ -33,3 +33,13 @@ ALTER TABLE IF EXISTS holdfast.pruned
 
 DROP FUNCTION IF EXISTS holdfast.put_details(bigint, integer, bigint, text);
 DROP FUNCTION IF EXISTS holdfast.erase_payment_texts(text, integer);
+
+-- A view of the shop may depend on the former sink_status. It keeps that function, under another name.
+DO $$
+BEGIN
+    IF pg_get_function_result(to_regprocedure('holdfast.sink_status()')) NOT LIKE '%receiver%' THEN
+        DROP FUNCTION holdfast.sink_status();
+    END IF;
+EXCEPTION WHEN dependent_objects_still_exist THEN
+    ALTER FUNCTION holdfast.sink_status() RENAME TO sink_status_of_schema_33;
+END $$;

@@ -554,7 +554,7 @@ def test_orders_without_postgres(driver):
 
 def test_checkout_service(driver):
     """Roles that refund learn that the service is stopped, and that it handles late payments. See also dashboard_checkout.py."""
-    stopped = {"name": "checkout", "kind": "webhook", "state": "away"}
+    stopped = {"name": "checkout", "kind": "webhook", "state": "away", "checkout_service": True}
     for role in ("support", "finance"):
         with dashboard(driver, *SEVENTEEN, role=role, sees=".verdict.warn", sinks=[stopped]) as gateway:
             assert text_of(driver, "h1") == "Accepting orders. The checkout service is unavailable."

@@ -31,14 +31,6 @@ def check_commands_without_service():
     assert "refund 18.00 EUR to the buyer through your payment platform\n" in said, said
 
 
-def check_names(origin):
-    for name, path, warns in (("checkout", "/orders", True), ("shop", "/events/holdfast", True),
-                              ("checkout", "/events/holdfast", False), ("shop", "/orders", False)):
-        said = DEMO.ctl("webhook", "add", name, origin + path).stderr
-        assert ("the checkout service" in said) == warns, (name, path, said)
-        ctl("webhook", "remove", name, "--yes")
-
-
 def check_stopped(driver):
     """No event is waiting, and scripts see a healthy cluster."""
     wait("status warns", lambda: "warning: the checkout service is unavailable" in DEMO.ctl("status").stderr)
@@ -83,7 +75,6 @@ def main():
         ctl("webhook", "add", "checkout-statistics", other.url)
         check_commands_without_service()
         port = free_port()
-        check_names(f"http://127.0.0.1:{port}")
         ctl("webhook", "add", "checkout", f"http://127.0.0.1:{port}/events/holdfast?key=s3cret", "--type", "order.refunded")
         check_stopped(driver)
         with WebhookServer(port=port):

@@ -173,7 +173,7 @@ def test_an_idle_receiver_stops(outbox):
         return outbox.sql("SELECT sink FROM holdfast.sink_status() WHERE trouble_ms IS NOT NULL").split()
     other, port = Receiver(port=free_port()), free_port()
     outbox.add_sink("other", other.url)
-    outbox.add_sink("checkout", f"http://127.0.0.1:{port}/events")
+    outbox.add_sink("checkout", f"http://127.0.0.1:{port}/events/holdfast")
     relay = outbox.relay()
     wait("it is unavailable", lambda: away() == ["checkout"])
     service = Receiver(port=port)

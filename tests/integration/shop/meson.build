@@ -26,6 +26,9 @@ test('invitations', find_program('python3'), args: [files('invitations.py'), mes
 test('old-orders', find_program('python3'), args: [files('old_orders.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 600)
 
+test('checkout-webhook', find_program('python3'), args: [files('checkout_webhook.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 120)
+
 # A rush, returns, late money and a chargeback within a year of replicated time.
 test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)

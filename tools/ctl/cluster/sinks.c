@@ -1,8 +1,6 @@
 /* See sinks.h. */
 #include "tools/ctl/cluster/sinks.h"
 
-#include <string.h>
-
 #include "net/client/sink_health.h"
 
 /* Returns NULL if the list is unavailable. The caller frees the response. */
@@ -20,11 +18,6 @@ static Holdfast__Response *read_sinks(struct ctl *ctl, uint64_t timeout_ms)
     return NULL;
 }
 
-static bool is_checkout(const Holdfast__Sink *s)
-{
-    return strcmp(s->kind, "webhook") == 0 && strcmp(s->name, SINK_CHECKOUT_NAME) == 0;
-}
-
 enum refunder sinks_find_refunder(struct ctl *ctl)
 {
     Holdfast__Response *response = read_sinks(ctl, ctl->timeout_ms);
@@ -33,8 +26,9 @@ enum refunder sinks_find_refunder(struct ctl *ctl)
     }
     enum refunder refunder = REFUNDER_STAFF;
     for (size_t i = 0; i < response->sinks->n_items; i++) {
-        if (is_checkout(response->sinks->items[i])) {
-            refunder = REFUNDER_CHECKOUT;
+        enum sink_receiver receiver = sink_receiver_of(response->sinks->items[i]);
+        if (receiver != SINK_RECEIVER_OTHER) {
+            refunder = receiver == SINK_RECEIVER_CHECKOUT ? REFUNDER_CHECKOUT : REFUNDER_UNKNOWN;
         }
     }
     ctl_free(response);
@@ -44,7 +38,7 @@ enum refunder sinks_find_refunder(struct ctl *ctl)
 static json_t *describe(const Holdfast__Sink *s, const char *warning)
 {
     struct text t = TEXT_INIT;
-    if (is_checkout(s) && s->away) {
+    if (sink_receiver_of(s) == SINK_RECEIVER_CHECKOUT && s->away) {
         text_appendf(&t, "the checkout service is unavailable, so buyers cannot sign in or pay");
     } else {
         text_appendf(&t, "%s %s %s", s->kind, s->name, warning);

@@ -1,6 +1,6 @@
 /* sinks: what commands learn from the nodes' list of webhooks and other sinks.
  *
- * The checkout service is recognized by the name of its webhook, as in gateway/pages/dashboard/checkout.js. The list comes
+ * net/client/sink_health.h says how the checkout service is recognized. The list comes
  * from PostgreSQL, so it can be unavailable while the cluster works. That never fails a command. */
 #ifndef TOOLS_CTL_CLUSTER_SINKS_H
 #define TOOLS_CTL_CLUSTER_SINKS_H

@@ -193,8 +193,8 @@ static const struct ctl_command rows[] = {
      "and shows only once. A nats:// or tls:// URL refers to a NATS broker with JetStream,\n"
      "which needs no signing secret.\n"
      "\n"
-     "Use the name 'checkout' only for the checkout service. If a webhook has that name, staff\n"
-     "are told that the service executes their refunds.\n"
+     "A webhook with the name 'checkout' and a path that ends in /events/holdfast counts as the\n"
+     "checkout service. Staff are then told that the service executes their refunds.\n"
      "\n"
      "The credentials of a sink are stored unencrypted in the database and are never shown.",
      "holdfastctl webhook add points https://points.example/holdfast --type order.paid --type order.refunded\n"

@@ -158,16 +158,10 @@ static int origin_size(const char *url)
     return (int)(is_webhook(url) ? (size_t)(host - url) + strcspn(host, "/?#") : strlen(url));
 }
 
-/* With the wrong name, staff would refund buyers twice or not at all. */
+/* With the wrong name, staff would refund buyers twice. */
 static void warn_of_checkout_name(const char *name, const char *url)
 {
-    bool has_name = strcmp(name, SINK_CHECKOUT_NAME) == 0;
-    bool has_path = strstr(url, "/events/holdfast") != NULL;
-    if (has_name && !has_path) {
-        ctl_say("warning: the name '%s' tells staff that the checkout service executes their "
-                "refunds; if this is another receiver, remove it and add it under another name",
-                name);
-    } else if (has_path && !has_name) {
+    if (sink_has_checkout_path(url) && !sink_is_checkout(name, url)) {
         ctl_say("warning: if this is the checkout service, remove it and add it under the name "
                 "'%s', or staff are told to make refunds that the service also makes",
                 SINK_CHECKOUT_NAME);

@@ -131,16 +131,18 @@ END $$;
 
 -- Without secrets, and without what receivers said: that may quote people's data. events: that wait for the sink; null:
 -- too many to count them here. Then numbers_behind tells about how many: events are numbered over all shards, so a sink
--- that is N numbers behind lacks some N events divided by the number of shards.
+-- that is N numbers behind lacks some N events divided by the number of shards. receiver: 'checkout' for the checkout
+-- service, by the rule of sink_is_checkout in net/client/sink_health.h, and otherwise 'other'.
 CREATE OR REPLACE FUNCTION holdfast.sink_status()
 RETURNS TABLE (sink text, kind text, enabled boolean, trouble text, trouble_ms bigint, events bigint,
-               numbers_behind bigint, lag_ms bigint, retry bigint, waiting bigint, dead bigint)
+               numbers_behind bigint, lag_ms bigint, retry bigint, waiting bigint, dead bigint, receiver text)
 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog AS $$
     SELECT s.name, CASE WHEN s.url LIKE 'http%' THEN 'webhook' ELSE 'nats' END, s.enabled,
         regexp_replace(CASE WHEN NOT s.enabled THEN s.reason ELSE coalesce(t.error, u.error) END, '^(HTTP [0-9]+).*', '\1'),
         CASE WHEN s.enabled THEN (extract(epoch FROM now() - t.since) * 1000)::bigint END,
         CASE WHEN NOT b.more THEN b.events END, b.numbers,
-        greatest((extract(epoch FROM now() - b.oldest) * 1000)::bigint, 0), u.retry, u.waiting, u.dead
+        greatest((extract(epoch FROM now() - b.oldest) * 1000)::bigint, 0), u.retry, u.waiting, u.dead,
+        CASE WHEN s.name = 'checkout' AND s.url ~ '^http[^?#]*/events/holdfast/?([?#]|$)' THEN 'checkout' ELSE 'other' END
     FROM holdfast.sinks s
     LEFT JOIN holdfast.sink_troubles t ON t.sink = s.name
     CROSS JOIN LATERAL (
