@@ -210,15 +210,11 @@ def hand_overs(s):
         return Terminal([s.cluster.holdfastctl, "order", "exchange", order, *options.split()], s.cluster.ctl_environment())
 
     order = s.paid("ida", "--line m=3 --line kids")
-    for answer, status in (("no", 1), ("ida", 0)):
-        terminal = at_terminal(order, "--user jon --line m=2 --line kids")
-        asked = terminal.wait_for("to continue: ")
-        assert "from ida: m=3 kids=1" in asked and "jon does not get these units, which go on sale again: m=1\r" in asked, asked
-        assert s.json("support", f"order get {order}")["replaced_by"] is None
-        terminal.type(answer + "\n")
-        assert terminal.finish()[0] == status
+    status, said = at_terminal(order, "--user jon --line m=2 --line kids").finish()  # a script cannot answer a question
+    assert status == 0 and "from ida: m=3 kids=1" in said, said
+    assert "jon does not get these units, which go on sale again: m=1\r" in said, said
 
-    # Nobody is asked if all units are handed over, and a script is never asked.
+    # There is no warning if all units are handed over.
     for options, warns in (("--user kim", False), ("--user lea --line m=2 -o json", True)):
         order = s.json("support", f"order get {order}")["replaced_by"]
         status, said = at_terminal(order, options).finish()

@@ -138,8 +138,7 @@ static const struct ctl_command rows[] = {
      "More expensive units require --waive-difference.\n"
      "\n"
      "After a hand-over, the previous owner has none of the order's units. If --line omits\n"
-     "some, the command names them first. At a terminal, it then asks for confirmation, unless\n"
-     "you pass -o plain or -o json.",
+     "some, the command names them in a warning and continues.",
      "holdfastctl order exchange 00000G0008041 --line shirt-l\n"
      "holdfastctl order exchange 00000G0008041 --user bob\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(

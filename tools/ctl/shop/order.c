@@ -423,13 +423,12 @@ static void append_units_beyond(struct text *t, const Holdfast__Order *o,
     }
 }
 
-/* A hand-over takes all units from their owner, also those that --line omits. The cluster explains what cannot be exchanged. */
-static enum ctl_exit announce_hand_over(struct ctl *ctl, const Holdfast__Order *o,
-                                        const struct command *c)
+/* A hand-over takes all units from their owner, also those that --line omits. It asks no question, because scripts
+ * of earlier releases run at terminals too. The cluster explains what cannot be exchanged. */
+static void announce_hand_over(struct ctl *ctl, const Holdfast__Order *o, const struct command *c)
 {
     const char *taker = ctl_text(ctl, "user");
     struct text lost = TEXT_INIT, omitted = TEXT_INIT;
-    enum ctl_exit rv = CTL_OK;
     if (strcmp(o->user, taker) != 0 &&
         (o->status == ORDER_PAID || o->status == ORDER_PENDING_PAYMENT)) {
         append_units_beyond(&lost, o, NULL, 0);
@@ -443,13 +442,9 @@ static enum ctl_exit announce_hand_over(struct ctl *ctl, const Holdfast__Order *
         bool restocks = c->order_exchange.restock || o->status != ORDER_PAID;
         ctl_say("warning: %s does not get these units, which %s:%s", taker,
                 restocks ? "go on sale again" : "leave the stock", text_cstring(&omitted));
-        if (ctl_can_ask(ctl)) {
-            rv = ctl_confirm(ctl, o->user, "%s will keep nothing of this order", o->user);
-        }
     }
     text_close(&lost);
     text_close(&omitted);
-    return rv;
 }
 
 enum ctl_exit order_exchange_run(struct ctl *ctl)
@@ -471,7 +466,7 @@ enum ctl_exit order_exchange_run(struct ctl *ctl)
         const char *wrong;
         if (ctl_ask_quietly(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response, &wrong) ==
             CTL_OK) {
-            rv = announce_hand_over(ctl, response->orders->items[0], &command);
+            announce_hand_over(ctl, response->orders->items[0], &command);
         }
         ctl_free(response);
     }
