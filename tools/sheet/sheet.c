@@ -11,8 +11,10 @@
 #include "base/str.h"
 #include "tools/sheet/sheet_date.h"
 
-#define CHANCE         16  /* one letter among so many foreign bytes: see find_encoding */
+#define CHANCE         16  /* one letter among so many foreign bytes: see detect_and_convert */
 #define HEAD_LINES_MAX 100 /* with a text, above the headings */
+
+#define REPLACEMENT "\xEF\xBF\xBD"
 
 static const char separators[] = ",;\t|";
 
@@ -80,9 +82,10 @@ static uint32_t wide_letter_size(const char *p, size_t left)
 
 /* What the bytes beyond ASCII say of a file that names no encoding. */
 struct evidence {
-    size_t letters; /* well-formed in UTF-8 */
-    size_t foreign; /* bytes that are not */
-    size_t first;   /* where the first of these is */
+    size_t letters;     /* well-formed in UTF-8 */
+    size_t foreign;     /* bytes that are not */
+    size_t first;       /* where the first of these is */
+    bool excludes_1252; /* Windows-1252 has no character for one of the bytes */
 };
 
 static struct evidence read_evidence(const char *data, size_t size)
@@ -97,36 +100,53 @@ static struct evidence read_evidence(const char *data, size_t size)
         e.letters += letter > 1 ? 1 : 0;
         at += letter > 0 ? letter : 1;
     }
+    for (const char *byte = "\x81\x8D\x8F\x90\x9D"; *byte != '\0'; byte++) {
+        e.excludes_1252 |= memchr(data, *byte, size) != NULL;
+    }
     return e;
 }
 
-/* NULL after saying why there is none: a damaged file of UTF-8, read as Windows-1252, would have rubbish in
- * every title with such letters. Windows-1252 has well-formed letters of UTF-8 only by chance, such as an
- * accented capital before a trademark sign: one or two among many others. */
-static const char *find_encoding(struct sheet *s, const char *data, size_t size, bool marked,
-                                 struct text *wrong)
+/* Keeps ASCII, and well-formed letters if the file is UTF-8. Every other byte becomes U+FFFD. */
+static void decode_partly(struct sheet *s, const char *data, size_t size, bool is_utf8)
+{
+    s->data = check_malloc(strlen(REPLACEMENT) * size + 1);
+    s->has_undecoded = true;
+    for (size_t at = 0; at < size;) {
+        uint32_t kept = (unsigned char)data[at] < 0x80 ? 1 : 0;
+        if (kept == 0 && is_utf8) {
+            kept = wide_letter_size(data + at, size - at);
+        }
+        struct str letter = kept > 0 ? (struct str){data + at, kept} : STR_LITERAL(REPLACEMENT);
+        memcpy(s->data + s->size, letter.ptr, letter.len);
+        s->size += letter.len;
+        at += kept > 0 ? kept : 1;
+    }
+}
+
+/* A damaged file of UTF-8, read as Windows-1252, would have rubbish in every title with such letters. Windows-1252 has
+ * well-formed letters of UTF-8 only by chance, such as an accented capital before a trademark sign: one or two among
+ * many others. Returns as convert does. */
+static int detect_and_convert(struct sheet *s, const char *data, size_t size, bool marked,
+                              struct text *wrong)
 {
     const unsigned char *b = (const unsigned char *)data;
     if (size >= 2 && ((b[0] == 0xFF && b[1] == 0xFE) || (b[0] != 0 && b[1] == 0))) {
-        return "UTF-16LE";
+        return convert(s, data, size, "UTF-16LE", wrong);
     }
     if (size >= 2 && ((b[0] == 0xFE && b[1] == 0xFF) || (b[0] == 0 && b[1] != 0))) {
-        return "UTF-16BE";
+        return convert(s, data, size, "UTF-16BE", wrong);
     }
     struct evidence e = read_evidence(data, size);
     if (e.foreign == 0) {
-        return "UTF-8";
+        return convert(s, data, size, "UTF-8", wrong);
     }
-    uint32_t line = 1 + count_lines(data, e.first);
-    if (marked || e.letters > e.foreign / CHANCE) {
-        text_appendf(wrong,
-                     "line %u is not valid UTF-8, although the rest of the file is UTF-8: correct "
-                     "that line, or name the encoding of the whole file with --encoding",
-                     line);
-        return NULL;
+    bool is_utf8 = marked || e.letters > e.foreign / CHANCE;
+    if (is_utf8 || e.excludes_1252) {
+        decode_partly(s, data, size, is_utf8);
+        return 0;
     }
-    s->guessed_line = line;
-    return "WINDOWS-1252";
+    s->guessed_line = 1 + count_lines(data, e.first);
+    return convert(s, data, size, "WINDOWS-1252", wrong);
 }
 
 static int decode(struct sheet *s, const void *bytes, size_t size, const char *encoding,
@@ -143,8 +163,9 @@ static int decode(struct sheet *s, const void *bytes, size_t size, const char *e
     uint32_t mark = str_mark_size((struct str){data, (uint32_t)size});
     data += mark; /* no letters, whatever the encoding */
     size -= mark;
-    encoding = encoding != NULL ? encoding : find_encoding(s, data, size, mark > 0, wrong);
-    if (encoding == NULL || convert(s, data, size, encoding, wrong) != 0) {
+    int rv = encoding != NULL ? convert(s, data, size, encoding, wrong)
+                              : detect_and_convert(s, data, size, mark > 0, wrong);
+    if (rv != 0) {
         return -1;
     }
     const char *zero = memchr(s->data, '\0', s->size);
@@ -344,6 +365,20 @@ const char *sheet_column_letters(uint32_t column, char out[static SHEET_LETTERS_
     return out;
 }
 
+/* text: before it is trimmed, because a guessed blank may be a letter. */
+static enum sheet_decoding decoding_of(const struct sheet *s, struct str text)
+{
+    if (s->has_undecoded && memmem(text.ptr, text.len, REPLACEMENT, strlen(REPLACEMENT)) != NULL) {
+        return SHEET_UNDECODED;
+    }
+    for (uint32_t i = 0; s->guessed_line != 0 && i < text.len; i++) {
+        if ((unsigned char)text.ptr[i] >= 0x80) {
+            return SHEET_GUESSED;
+        }
+    }
+    return SHEET_DECODED;
+}
+
 /* Reads a cell whose opening quote is at s->at. */
 static int read_quoted(struct sheet *s, struct sheet_cell *cell, struct text *wrong)
 {
@@ -365,7 +400,8 @@ static int read_quoted(struct sheet *s, struct sheet_cell *cell, struct text *wr
         s->line += c == '\n' || carriage ? 1 : 0;
         *to++ = c;
     }
-    *cell = (struct sheet_cell){{begin, (uint32_t)(to - begin)}, true};
+    struct str text = {begin, (uint32_t)(to - begin)};
+    *cell = (struct sheet_cell){.text = text, .quoted = true, .decoding = decoding_of(s, text)};
     for (s->at++; s->at < s->size && s->data[s->at] == ' '; s->at++) {
     }
     if (s->at < s->size && strchr("\r\n", s->data[s->at]) == NULL &&
@@ -393,8 +429,8 @@ static int read_cell(struct sheet *s, struct sheet_cell *cell, struct text *wron
            s->data[s->at] != '\r') {
         s->at++;
     }
-    *cell = (struct sheet_cell){
-        sheet_trim((struct str){s->data + begin, (uint32_t)(s->at - begin)}), false};
+    struct str text = {s->data + begin, (uint32_t)(s->at - begin)};
+    *cell = (struct sheet_cell){.text = sheet_trim(text), .decoding = decoding_of(s, text)};
     return 0;
 }
 

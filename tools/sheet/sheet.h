@@ -6,7 +6,7 @@
  * Happy path: sheet_open → sheet_next until it returns 0 → sheet_close. sheet_write_cell writes what
  * sheet_text reads back.
  *
- * Failure modes: a workbook instead of text, bytes that are not in the encoding, a quote that does
+ * Failure modes: a workbook instead of text, bytes that are not in a named encoding, a quote that does
  * not end: -1 and a sentence that names the line and the cure. */
 #ifndef TOOLS_CTL_SHEET_H
 #define TOOLS_CTL_SHEET_H
@@ -15,9 +15,17 @@
 
 #define SHEET_COLUMNS_MAX 16384 /* as many as a spreadsheet has */
 
+/* Whether a cell's text depends on an encoding that is not known. A reader refuses only the cells that it uses. */
+enum sheet_decoding {
+    SHEET_DECODED,
+    SHEET_GUESSED,   /* as Windows-1252 */
+    SHEET_UNDECODED, /* U+FFFD replaces some of its bytes */
+};
+
 struct sheet_cell {
     struct str text; /* without quotes; blanks around an unquoted text are gone */
     bool quoted;
+    enum sheet_decoding decoding;
 };
 
 struct sheet_row {
@@ -35,6 +43,7 @@ struct sheet {
     /* The file was neither UTF-8 nor UTF-16 and no encoding was given: it was read as Windows-1252.
      * The first line that shows it, or 0. */
     uint32_t guessed_line;
+    bool has_undecoded; /* some cells may be SHEET_UNDECODED */
 };
 
 /* What names a column that the table must have: whether a cell is such a heading. */

@@ -334,6 +334,8 @@ def draw():
         files = folder + "/draw.json", folder + "/entries.txt"
         pathlib.Path(files[0]).write_bytes(b"\xEF\xBB\xBF" + pathlib.Path(files[0]).read_bytes())  # as some editors save it
         assert [row["entry_id"] for row in ctl("sale", "verify-draw", *files)] == ranks
+        for file in map(pathlib.Path, files):  # as PowerShell saves them
+            file.write_text(file.read_text(encoding="utf-8-sig"), encoding="utf-16", newline="\r\n")
         assert ctl("sale", "verify-draw", *files, "--entry", ranks[7].upper())[0]["place"] == 8
         assert "not in the sealed list" in ctl("sale", "verify-draw", *files, "--entry", "no-entry", status=1)
         pathlib.Path(files[1]).write_text("".join(f"{id_}\n" for id_ in sorted(ranks)[1:]), encoding="utf-8")

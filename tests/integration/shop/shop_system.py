@@ -209,7 +209,8 @@ def test_grant_from_a_file(shop):
                        (b"1001\n1,23457E+15;\n", "line 2"), (b"1001\n1.23457E+15\n", "line 2: a spreadsheet has rounded"),
                        (b"ann\n#REF!\n", "line 2: this is a formula error"),
                        (b"Our club\nE-Mail\nann\n", "line 2: this looks like a heading"),
-                       (b"Kunde\n1001\n1002\n", "line 1: this may be a heading"), (b"ann\nzo\xeb\n", "line 2 is not UTF-8"),
+                       (b"Kunde\n1001\n1002\n", "line 1: this may be a heading"), (b"ann\nzo\xeb\n", "line 2: this is not UTF-8"),
+                       (b"ann\njos\xa0\n", "line 2: this is not UTF-8"), (b"ann\nj\x81rg\n", "line 2: this is not UTF-8"),
                        (b"user_id\r\n", "contains no users"), (b"", "contains no users"), (b"ann\n..\n", "line 2")):
         grant(data, status=USAGE)
         assert said in shop.said and "nothing was granted" in shop.said, (data, shop.said)
@@ -222,6 +223,10 @@ def test_grant_from_a_file(shop):
     expect(grant(text.encode("utf-8-sig")), users=3, granted=3, existed=0)
     for data, *options in ((text.encode("utf-16"),), (text.encode("cp1252"), "--encoding", "windows-1252")):
         expect(grant(data, *options), users=3, granted=0, existed=3)
+    table = "Straße;Nº\r\nMühlweg;007\r\n"
+    for data in (table.encode("cp1252"), table.encode() + b"\xe9;007\r\n"):  # only a column that is not read is in doubt
+        expect(grant(data, "--column", "Nº"), users=1, existed=1)
+    expect(grant(table.replace("º", "o").encode("cp850"), "--column", "No"), users=1, existed=1)
     assert shop.eligible("file") == {"zoë", "007", "Doe, Jane"}
     shop.ctl("denylist", "add", "u700", "--yes")
     expect(grant("".join(f"u{i}\n" for i in range(1, 1101)).encode(), status=REFUSED), users=1100, granted=1099, refused=1)

@@ -145,6 +145,11 @@ static void a_broken_letter_is_refused(void **state)
     expect_bytes(broken, sizeof broken - 1, "windows-1252", '\0',
                  "t1|Gr\xC3\x83\xC2\xB6\xC3\x83\xC5\xB8"
                  "e M|5|\nt2|Tasse gro\xC3\x83|7|\n");
+    /* A column that is not read may have anything: here a broken letter, and code page 850. */
+    expect("sku;note;title;received\na;gro\xC3;T\xC3\xBCr\n", "a|T\xC3\xBCr||\n");
+    expect("sku;note;title;received\na;T\x81r;Door\n", "a|Door||\n");
+    refused("sku;note;title;received\na;T\x81r;Door\nb;;Gro\xE1\n", "line 3 is not valid UTF-8");
+    refused("sku;title;verf\x81gbar\na;Door;5\n", "line 1 is not valid UTF-8");
     /* Windows-1252, in which a capital before a trademark sign is a letter of UTF-8 by chance. */
     struct text chance = TEXT_INIT, rows = TEXT_INIT;
     text_appendf(&chance, "sku;title\na;CAF\xC9\x99\n");

@@ -2,6 +2,7 @@
 #include "tools/ctl/core/ctl.h"
 
 #include <errno.h>
+#include <iconv.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -233,15 +234,59 @@ bool ctl_read_file(const char *path, size_t size_max, struct text *data, struct 
     return wrong->len == 0;
 }
 
+static bool convert_utf16(struct text *data)
+{
+    struct text converted = TEXT_INIT;
+    iconv_t tool = iconv_open("UTF-8", "UTF-16");
+    if (tool == (iconv_t)-1) {
+        return false;
+    }
+    size_t left = data->len;
+    size_t room = 2 * data->len;
+    char *from = data->data;
+    char *begin = text_reserve(&converted, room);
+    char *to = begin;
+    bool good = iconv(tool, &from, &left, &to, &room) != (size_t)-1;
+    iconv_close(tool);
+    text_clear(data);
+    text_append(data, begin, (size_t)(to - begin));
+    text_close(&converted);
+    return good;
+}
+
+bool ctl_read_text(const char *path, size_t size_max, struct text *data, struct text *wrong)
+{
+    if (!ctl_read_file(path, size_max, data, wrong)) {
+        return false;
+    }
+    if (data->len < 2) {
+        return true;
+    }
+    bool is_utf16 =
+        memcmp(data->data, "\xFF\xFE", 2) == 0 || memcmp(data->data, "\xFE\xFF", 2) == 0;
+    if (is_utf16 && !convert_utf16(data)) {
+        text_appendf(wrong, "it is not valid UTF-16: save it as UTF-8");
+        return false;
+    }
+    char *bytes = data->data;
+    size_t kept = 0;
+    for (size_t i = str_mark_size((struct str){bytes, (uint32_t)data->len}); i < data->len; i++) {
+        if (bytes[i] != '\r' || bytes[i + 1] != '\n') {
+            bytes[kept++] = bytes[i];
+        }
+    }
+    bytes[kept] = '\0';
+    data->len = kept;
+    return true;
+}
+
 json_t *ctl_read_json(const char *path, struct text *wrong)
 {
     json_error_t error;
     struct text data = TEXT_INIT;
     json_t *root = NULL;
-    if (ctl_read_file(path, JSON_FILE_SIZE_MAX, &data, wrong)) {
-        uint32_t mark = str_mark_size((struct str){text_cstring(&data), (uint32_t)data.len});
-        root =
-            json_loadb(text_cstring(&data) + mark, data.len - mark, JSON_REJECT_DUPLICATES, &error);
+    if (ctl_read_text(path, JSON_FILE_SIZE_MAX, &data, wrong)) {
+        root = json_loadb(text_cstring(&data), data.len, JSON_REJECT_DUPLICATES, &error);
     }
     text_close(&data);
     if (root == NULL && wrong->len == 0) {

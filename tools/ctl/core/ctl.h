@@ -223,6 +223,8 @@ char *ctl_lend(const char *text);
 
 /* Reads a file of at most size_max bytes; "-": standard input. False with a sentence in *wrong. */
 bool ctl_read_file(const char *path, size_t size_max, struct text *data, struct text *wrong);
+/* The same for a text that Windows may have saved: it loses a byte order mark, UTF-16 becomes UTF-8, and CRLF becomes LF. */
+bool ctl_read_text(const char *path, size_t size_max, struct text *data, struct text *wrong);
 /* Reads a file that holds one JSON object, the caller's. NULL with a sentence in *wrong. */
 json_t *ctl_read_json(const char *path, struct text *wrong);
 /* Random digits and letters, 5 bits each, without those that look alike; and a NUL. */

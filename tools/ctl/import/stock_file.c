@@ -232,6 +232,35 @@ static struct str cell_of(const struct reading *r, enum stock_column c)
 #define HEAD_ROWS_MAX 20 /* above that of the headings */
 
 /* Finds the row of headings. Above it may be a title and other notes. */
+static bool is_column_read(const struct stock_columns *c, uint32_t column)
+{
+    bool is_read = false;
+    for (size_t i = 0; i < COLUMNS; i++) {
+        is_read |= c->at[i] == column;
+    }
+    for (size_t i = 0; i < c->places_count; i++) {
+        is_read |= c->places[i] == column;
+    }
+    return is_read;
+}
+
+/* Refuses the file if a cell that matters has bytes of an unknown encoding. Every heading matters, because it may be a
+ * known one. Returns 0 or -1. */
+static int check_encoding(struct reading *r, bool is_heading)
+{
+    for (uint32_t column = 1; column <= r->row.count; column++) {
+        if (r->row.cells[column - 1].decoding == SHEET_UNDECODED &&
+            (is_heading || is_column_read(&r->columns, column))) {
+            text_appendf(&r->wrong,
+                         "line %u is not valid UTF-8: correct that line, save the file as CSV "
+                         "UTF-8, or name its encoding with --encoding",
+                         r->row.line);
+            return -1;
+        }
+    }
+    return 0;
+}
+
 static int read_headings(struct reading *r)
 {
     struct stock_file *f = r->file;
@@ -245,7 +274,7 @@ static int read_headings(struct reading *r)
             f->has_received = r->columns.at[COLUMN_RECEIVED] != 0;
             f->counts = r->columns.counts;
             text_close(&likely);
-            return f->faults_count == 0 ? 0 : -1;
+            return check_encoding(r, true) == 0 && f->faults_count == 0 ? 0 : -1;
         }
         if (r->columns.count > most) {
             most = r->columns.count;
@@ -491,8 +520,10 @@ static int read_all(struct reading *r, const void *data, size_t size,
                              STOCK_FILE_ROWS_MAX);
             break;
         }
-        read_row(r);
-        rv = 0;
+        rv = check_encoding(r, false);
+        if (rv == 0) {
+            read_row(r);
+        }
     }
     return rv;
 }

@@ -259,6 +259,11 @@ static void read_cell(struct reader *r, const struct sheet_row *row, uint32_t co
     struct user_line user = {.line = row->line};
     if (r->column == 0 && is_heading(NULL, text)) {
         r->has_heading = true;
+    } else if (column <= row->count && row->cells[column - 1].decoding != SHEET_DECODED) {
+        /* Ids are compared byte by byte, so a guess will not do. */
+        add_fault(r->file, row->line,
+                  "this is not UTF-8. Save the file as CSV UTF-8, or name its encoding, such as "
+                  "--encoding windows-1252");
     } else if (r->name != NULL && text.len == 0) {
         add_doubt(r, DOUBT_EMPTY, row->line, NULL);
     } else {
@@ -360,7 +365,6 @@ bool user_file_read(struct user_file *f, const void *data, size_t size, const ch
         check_first_line(f);
     }
     write_warnings(&r);
-    f->guessed_line = sheet.guessed_line;
     sheet_close(&sheet);
     text_close(&wrong);
     text_close(&r.widest);

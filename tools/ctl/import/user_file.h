@@ -20,9 +20,8 @@ struct user_line {
 struct user_file {
     struct user_line *users; /* each user once, in the order of the file */
     size_t count;
-    size_t repeated;       /* lines that name a user again */
-    uint32_t guessed_line; /* as in struct sheet */
-    struct text faults;    /* a line for each of the first ones */
+    size_t repeated;    /* lines that name a user again */
+    struct text faults; /* a line for each of the first ones */
     size_t faults_count;
     struct text warnings; /* a line for each kind, which names the first rows */
 };

@@ -323,7 +323,7 @@ static const struct ctl_command rows[] = {
      OPERANDS(SALE_OPERAND, {"USER", CTL_USER, NULL, "user id; required without --file"}), OPTIONS(
        {"file", CTL_FILE, "FILE", "file with one user id per line; - means standard input"},
        {"column", CTL_TEXT, "HEADING", "the column with the user ids, if the file has several"},
-       {"encoding", CTL_TEXT, "NAME", "encoding of the file if it is not UTF-8 or UTF-16, such as windows-1252"},
+       {"encoding", CTL_TEXT, "NAME", "file encoding, such as windows-1252; needed for non-ASCII ids unless it is UTF-8 or UTF-16"},
        {"use-by", CTL_TIME, "TIME",
         "time by which the user must order: RFC 3339 or +24h; default: no deadline"}),
      .role = CTL_WRITER, .run = eligibility_grant_run},

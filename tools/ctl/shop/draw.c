@@ -169,7 +169,7 @@ enum ctl_exit sale_verify_draw(struct ctl *ctl)
         ctl_say(
             "%s is not a response of GET /v1/sales/{sale}/draw from after the entries were sealed",
             draw);
-    } else if (!ctl_read_file(entries, LIST_SIZE_MAX, &list, &wrong)) {
+    } else if (!ctl_read_text(entries, LIST_SIZE_MAX, &list, &wrong)) {
         ctl_say("%s: %s", entries, text_cstring(&wrong));
     } else {
         rv = check(ctl, &p, text_cstring(&list), list.len);

@@ -139,9 +139,6 @@ enum ctl_exit eligibility_grant_file(struct ctl *ctl, struct command *c)
                                ctl_text(ctl, "column"))) {
         (void)text_cstring(&file.faults);
         report_faults(path, &file);
-    } else if (file.guessed_line != 0) { /* ids are compared byte by byte, so a guess will not do */
-        ctl_say("%s: line %u is not UTF-8: nothing was granted", path, file.guessed_line);
-        ctl_hint("save the file as CSV UTF-8, or name its encoding: --encoding windows-1252");
     } else {
         (void)text_cstring(&file.warnings);
         for (char *rest = file.warnings.data; rest != NULL && *rest != '\0';) {
