@@ -1264,7 +1264,7 @@ export interface paths {
          *     orders still count against their limits.
          *
          *     Both are possible until `closes_at` plus the retention time (24 hours by default). After that the cluster discards the
-         *     sale's per-user data, and the response is `SALE_CLOSED`.
+         *     sale's per-user data, and the response is `SALE_CLOSED`. The next sale then needs a new ID.
          */
         post: operations["reopenSale"];
         delete?: never;
@@ -4289,6 +4289,8 @@ export interface components {
              * @description events whose automatic retries have ended; an administrator must retry or skip them
              */
             events_dead: number;
+            /** @description whether the receiver is the checkout service; absent if that is not known during an upgrade */
+            checkout_service?: boolean;
         };
         Version: {
             /** @description the name of the program */
