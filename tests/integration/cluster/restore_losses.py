@@ -23,6 +23,7 @@ from time_jump import HOUR_MS, TimeJump
 BUILD = harness.build()
 ODD = "-it's $(odd)"  # a shell or an option parser would act on it
 PAGE = (harness.ROOT / "docs/reference/restore-losses.md").read_text(encoding="utf-8")
+RUNBOOK = (harness.ROOT / "docs/operations/backup-and-restore.md").read_text(encoding="utf-8")
 
 
 class Losses(unittest.TestCase):
@@ -994,6 +995,104 @@ class Losses(unittest.TestCase):
     def assert_adoption_keeps_hold(self, reason):
         self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres, says=reason)
         self.assertEqual(self.cluster.stage.place("S", "next", "next").code, "ON_HOLD")
+
+    def report_total(self, order, total, **fields):
+        """The platform reports how much of the order's payment the buyer has back."""
+        stage, now = self.cluster.stage, self.cluster.node(1).status()["time"]
+        answer = stage.pay(order, f"total-{order}-{total}", None, type="payment.refunded", payment_id=f"pay-{order}",
+                           refunded_amount=total, as_of=now, **fields)
+        self.assertEqual(answer.json["outcome"], "refunded", answer.body)
+
+    def check_the_last_payments(self, losses, paid, exchanged, shipped, totals):
+        """Follows that section of the runbook, with its own commands. Every order has one unit of A."""
+        section = RUNBOOK.split("\n## Check the last payments\n")[1].split("\n## ")[0]
+        pay, exchange, refunded, restock, write_off, returned, missing = re.findall(r"```sh\n(.*?)\n```", section, re.DOTALL)
+
+        def run(command, order="", more="", **values):
+            values = {"ORDER": order, "PAYMENT_ID": f"pay-{order}", "SKU": "A", "UNITS": 1, "CODE": "EUR", **values}
+            done = self.run_shell(re.sub(r"[A-Z_]{3,}", lambda name: str(values[name[0]]), command) + more)
+            self.assertIn(done.returncode, (OK, REFUSED) if command in (pay, refunded) else (OK,), (command, done.stderr))
+            return done.stdout
+
+        listed = {row["id"]: row["order"]["status"] for row in losses if row["kind"] == "order"}
+        for order in paid:
+            run(pay, order)
+        run(exchange, exchanged, SKU="B")
+        for order, (total, reason) in totals.items():
+            run(refunded, order, f" --reason {reason}" if reason else "", AMOUNT=total)
+            if order not in shipped and self.status(order) == "refunded":
+                run(restock, order)
+        to_refund = {payment["payment_id"] for payment in self.cluster.ctl_json("payment", "list", "--all")}
+        for order in (order for order in paid if order in shipped):
+            status = self.cluster.ctl_json("order", "get", order, status=None).get("status")
+            if status not in ("paid", "refunded") and listed.get(order) not in ("paid", "pending_payment"):
+                run(write_off, order)
+            if f"pay-{order}" in to_refund:
+                run(returned, order)
+        for order in json.loads(run(missing, more=" -o json")):
+            self.cluster.ctl("order", "cancel", order["order_id"])
+
+    def test_the_runbook_covers_what_neither_the_backup_nor_postgres_knows(self):
+        """The old cluster ends with A sold out. The restored one must agree with it on units and money."""
+        cluster, clock = self.cluster, TimeJump(BUILD, self.cluster)
+        cluster.ctl("sku", "put", "A")
+        cluster.ctl("sku", "put", "B")
+        cluster.ctl("sku", "adjust", "A", "+11")
+        cluster.ctl("sku", "adjust", "B", "+1")
+        for sale, timeout in ("S", "1d"), ("short", "10m"), ("instant", "1s"):
+            cluster.ctl("sale", "put", sale, "--currency", "EUR", "--opens=-1h", "--closes", "+2d", "--offer", "A=250",
+                        "--offer", "B=250", "--payment-timeout", timeout)
+        expired, too_late = self.order("expired", "instant"), self.order("too-late", "instant")
+        cluster.wait("the expiries", lambda: self.status(expired) == self.status(too_late) == "expired")
+        old = refunded, charged_back, won, exchanged = [self.order(user) for user in ("refunded", "back", "won", "exchanged")]
+        for order in old:
+            self.pay(order)
+        self.report_total(won, 250, reason="chargeback")
+        pending, cancelled, expiring = self.order("pending"), self.order("cancelled"), self.order("expiring", "short")
+        self.save()
+
+        # Only PostgreSQL learns of these.
+        lost_expired, lost_pending = self.order("lost-expired", "short"), self.order("lost-pending")
+        clock.forward(HOUR_MS)
+        cluster.wait("the expiries", lambda: self.status(expiring) == self.status(lost_expired) == "expired")
+        self.wait_persisted()
+        self.database.run("stop")
+
+        # Only the platform, the buyers and the warehouse learn of these.
+        shipped = [expired, pending, expiring, lost_expired, lost_pending]
+        for order in shipped:
+            self.pay(order)
+        cluster.ctl("order", "cancel", cancelled)
+        cluster.ctl("order", "exchange", exchanged, "--line", "B")
+        for number in range(3):
+            shipped.append(self.order(f"unknown-{number}"))
+            self.pay(shipped[-1])
+        self.pay(too_late)
+        self.assertEqual([self.status(order) for order in (*shipped, too_late)], ["paid"] * len(shipped) + ["refund_due"])
+        totals = {refunded: (100, ""), charged_back: (250, "chargeback"), won: (0, ""), too_late: (250, "")}
+        for order, (total, reason) in totals.items():
+            self.report_total(order, total, **({"reason": reason} if reason else {}))
+
+        def state():
+            orders = [self.cluster.ctl_json("order", "get", order) for order in (*old, expired, too_late, pending, cancelled)]
+            return {"orders": [(order["status"], order["amount"], order["refunded_amount"]) for order in orders],
+                    "available": [sku["available"] for sku in self.cluster.ctl_json("sku", "list")],
+                    "to refund": self.cluster.ctl_json("payment", "list", "--all")}
+        before = state()
+        self.assertEqual(before["available"], [0, 0])
+        self.restore()
+        self.database.run("start")
+        losses = self.adopt()["losses"]
+        row = next(row for row in losses if row["id"] == lost_expired)
+        self.assertEqual(row["action"], "none")
+        self.assertIn("check for a late payment", row["description"])
+        for _ in range(2):
+            self.check_the_last_payments(losses, [*old, *shipped, too_late], exchanged, [*old, *shipped], totals)
+            self.assertEqual(state(), before)
+        self.resume()
+        self.assertEqual((self.sellable(), self.sellable("short", "B")), (0, 0))
+        self.assertEqual(self.cluster.ctl_json("sku", "missing", "A"), [])
+        self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
 
     def test_a_database_that_ends_before_the_backup_does_not_end_the_hold(self):
         self.cluster.shop("S", "A", units=2)

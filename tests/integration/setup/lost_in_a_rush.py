@@ -102,7 +102,7 @@ class Drill:
         self.crowd.tickets.release(2 * UNITS)
 
     def recover(self, first_order, first_payment):
-        """Steps 2 and 4. Returns the time in the summary, and counts what step 4 has met."""
+        """Steps 2, 5 and 6. Returns the time in the summary, and counts what step 6 has met."""
         summary = json.loads(self.keeper.output(f"holdfastctl recover {BACKUP} --yes -o json 2>log || {{ cat log; false; }}"))
         expect(summary["state"] == "on_hold", summary)
         until = unix_time(summary["time"])
@@ -121,7 +121,7 @@ class Drill:
             self.keeper.ask(f"resend {int(until)}")
             self.keeper.ask(f"collect {debited}")
             self.crowd.paid.add(self.customers[debited])
-        print(f"{case.name}: step 4 met {dict(met)}", flush=True)
+        print(f"{case.name}: step 6 met {dict(met)}", flush=True)
         expect(met["unknown"] and (met["listed"] or case.name != "backup-first"), "the case has not happened")
         for email in slow, debited, patient:
             self.await_status(email, "paid")

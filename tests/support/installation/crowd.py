@@ -19,7 +19,7 @@ WAVE = 12  # orders around each event
 BUYERS = 3
 PATIENCE_S = 180
 ANSWER_S = 10  # A lost host does not close its connections.
-MARGIN_S = 600  # by which step 4 of the restore begins before the time in the summary
+MARGIN_S = 600  # by which step 6 of the restore begins before the time in the summary
 
 
 class Order(NamedTuple):
@@ -117,7 +117,10 @@ class Crowd:
         return json.loads(done.stdout).get("status") if done.returncode == 0 else None
 
     def settle(self, until, first_order=0, first_payment=0):
-        """Step 4 of backup-and-restore.md, with the time in the summary. Counts what it has met."""
+        """Steps 5 and 6 of backup-and-restore.md, with the time in the summary. Counts what it has met.
+
+        It leaves out the commands that would change nothing here, and the refunds, which the checkout service reports itself.
+        cluster/restore_losses.py runs all of them."""
         held, met = self.held, collections.Counter()
         wait("a buyer meets the hold", lambda: self.held > held, PATIENCE_S)
         losses = ctl(self.reader, "cluster resume --dry-run")

@@ -79,7 +79,7 @@ def check_new_backup(reader, backup):
 def steps_in_order(backup):
     """The page's steps with what new hosts need before them, for a reader without a terminal."""
     page = PAGE.read_text(encoding="utf-8").replace(BACKUP, backup)
-    steps = page[:page.index("\n## What recover does")]
+    steps = page[:page.index("\n## Check the last payments")]
     for number in 2, 3:
         before = re.search(rf"^### Before step {number}\n(.*?)^### ", page, re.MULTILINE | re.DOTALL)[1]
         steps = steps.replace(f"**{number}.**", f"{before}**{number}.**")
@@ -98,7 +98,7 @@ def lose_in_a_rush(old, buyers, backup):
 
 
 def restore(old, buyers, skipped, backup):
-    """Follows the page, whose step 4 has no block of commands. Returns the reader of the new hosts."""
+    """Follows the page, whose steps 4 to 6 have no block of commands. Returns the reader of the new hosts."""
     new = buyers.reader = Reader(old.folder, old.package, NEW_NODES[:len(old.nodes)], NEW_DATABASE if old.database else "")
     bring_copies(new, backup, old.folder / "safe")
     page = old.folder / PAGE.name
@@ -109,7 +109,7 @@ def restore(old, buyers, skipped, backup):
         nonlocal has_old_addresses
         if summary := re.search(r"holdfast cannot know of orders after (\S+)\.", new.printed):
             met = buyers.settle(unix_time(summary[1]))
-            print(f"step 4 met {dict(met)}", flush=True)
+            print(f"step 6 met {dict(met)}", flush=True)
             expect(met["unknown"], "no order was lost")
         elif has_old_addresses:
             has_old_addresses = False

@@ -60,8 +60,8 @@ static const struct ctl_command rows[] = {
      "while the old cluster runs. It moves old data aside and deletes nothing. You can repeat it\n"
      "after any interruption.\n"
      "\n"
-     "The new cluster is on hold until you run 'cluster resume'. Before that, compare the time\n"
-     "after the backup with your payment platform. See docs/operations/backup-and-restore.md.",
+     "The new cluster is on hold until you run 'cluster resume'. Before that, report your payment\n"
+     "platform's last payments and refunds again. See docs/operations/backup-and-restore.md.",
      "holdfastctl recover /var/lib/holdfast-backup\n"
      "holdfastctl recover /mnt/backup --time 2026-12-24T17:59:00Z\n"
      "holdfastctl recover recover.bundle\n",

@@ -105,10 +105,11 @@ static void explain_hold(const struct recovery *r, json_t *sums)
         explain_action(sums, "replayed", "changes that were repeated");
         explain_action(sums, "manual", "changes that need your decision");
     }
-    fprintf(stderr,
-            "holdfast cannot know of %s after %s.\n"
-            "Their units would be sold again.\n\nNext:\n",
-            has_losses ? "other orders" : "orders", time);
+    fprintf(
+        stderr,
+        "holdfast cannot know of %s after %s.\n"
+        "Their units would be sold again. Later refunds and exchanges are missing too.\n\nNext:\n",
+        has_losses ? "other orders" : "orders", time);
     if (!r->is_served) {
         fprintf(stderr, "  %u. Start the services: holdfastctl serve %s\n", ++step, r->setup.dir);
     }
@@ -130,16 +131,14 @@ static void explain_hold(const struct recovery *r, json_t *sums)
                 ++step);
     }
     fprintf(stderr,
-            "  %u. Look up your payment platform's payments, from ten minutes before that time:\n"
-            "     holdfastctl order get ORDER\n"
-            "     The order is unpaid: holdfastctl order pay ORDER --idempotency-key PAYMENT_ID\n"
-            "     It is unknown%s: holdfastctl sku write-off SKU UNITS\n",
-            ++step, has_losses ? ", and not in the list" : "");
+            "  %u. Report all payments, refunds and disputes again, from ten minutes before that\n"
+            "     time, and repeat exchanges. Follow every step of \"Check the last payments\"\n"
+            "     in docs/operations/backup-and-restore.md.\n",
+            ++step);
     if (r->checkout.state != CHECKOUT_NONE) {
         fprintf(
             stderr,
-            "     PAYMENT_ID must begin with pi_, or the checkout service refunds the payment.\n"
-            "     Give delivery, tax and discount as --extra.\n");
+            "     PAYMENT_ID must begin with pi_, or the checkout service refunds the payment.\n");
     }
     fprintf(stderr, "  %u. Resume selling: holdfastctl cluster resume\n", ++step);
     fprintf(stderr, "  %u. Run holdfastctl check, and export each host's configuration again.\n",

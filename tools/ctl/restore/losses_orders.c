@@ -139,6 +139,8 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     losses_set_order(row, h->last, h->paid);
     if (holds_units) {
         hold_back(l, h, row);
+    } else if (losses_is_type(h->ended, "order.expired")) {
+        losses_describe(row, "; its units are on sale, so check for a late payment");
     }
     if (exchanged != NULL && losses_text(row, "release_command")[0] == '\0') {
         losses_set_action(row, LOSS_NONE); /* the next order has the units */

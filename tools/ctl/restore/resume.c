@@ -191,10 +191,10 @@ static void say_unknown(const struct losses *l, bool asked)
                 l->format < LOSSES_AUDIT_LOG_FORMAT ? ", or later " : "",
                 unrecorded_changes(l->format));
     }
-    ctl_say("check the payment platform for payments since that time, and in the ten minutes "
-            "before it. If the order was restored, "
-            "record its payment with 'order pay'. If the order is unknown, take its units off sale "
-            "with 'sku write-off'");
+    ctl_say("report all of the platform's payments, refunds and disputes again, from ten minutes "
+            "before that time and also for listed orders. Follow every step of \"Check the last "
+            "payments\" in docs/operations/backup-and-restore.md, which uses 'order pay', "
+            "'order exchange', 'payment refunded' and 'sku write-off'");
 }
 
 void resume_explain(const struct losses *l, enum resume_outcome outcome)
