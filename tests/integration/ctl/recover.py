@@ -467,11 +467,21 @@ def test_three_hosts(shop):
         backup = one.copy_backup("copy")
         lost = one.sell(3)
         one.ctl("audit", "--wait", "60s")
-    wait("the end of the old nodes", lambda: not psql(shop.url, "SELECT 1 FROM pg_stat_activity WHERE datname ="
-                                                      " current_database() AND application_name = 'holdfast persister'"))
-    for host in one, three:
-        shutil.rmtree(host.dir / "data")
-    assert one.recover(backup, says="ssh root@10.0.0.3 holdfastctl recover -")["state"] == "waiting"
+    shutil.rmtree(one.dir / "data")
+
+    def wait_for_old_nodes():
+        wait("the end of the old nodes", lambda: not psql(shop.url, "SELECT 1 FROM pg_stat_activity WHERE datname ="
+                                                          " current_database() AND application_name = 'holdfast persister'"))
+
+    wait_for_old_nodes()
+    unasked = "could not be asked: node 2 at 10.0.0.2:7101, node 3 at 10.0.0.3:7101."
+    one.recover(backup, "--dry-run", says=(unasked, "start the old nodes that are intact"))
+    with two.serve(), three.running():  # The advice keeps every order.
+        one.recover(backup, status=FAILURE, says="is still running")
+        assert two.available() == UNITS - len(kept) - len(lost)
+    wait_for_old_nodes()
+    shutil.rmtree(three.dir / "data")
+    assert one.recover(backup, says=(unasked, "ssh root@10.0.0.3 holdfastctl recover -"))["state"] == "waiting"
 
     shop.host = two
     bundle = pathlib.Path("recover.bundle").read_bytes()
@@ -485,7 +495,9 @@ def test_three_hosts(shop):
         two.recover(backup, status=FAILURE, says=("would begin a second one", "holdfastctl recover recover.bundle"))
         os.unlink("recover.bundle")
         assert one.recover(backup)["state"] == "waiting"  # writes it again
-        subprocess.run([two.holdfastctl, *two.words("-")], input=bundle, env=clean_environment(), capture_output=True, check=True)
+        said = subprocess.run([two.holdfastctl, *two.words("-")], input=bundle, env=clean_environment(), capture_output=True,
+                              check=True).stderr
+        assert b"log entries more than the backup" in said[:said.index(b"move the old data aside")], said
         assert len(list(two.dir.glob("data.damaged-*"))) == 1
         with two.running():
             check_owner_comes_first(three, "recover.bundle")

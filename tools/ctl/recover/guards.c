@@ -39,6 +39,7 @@ bool guards_check_nodes(struct recovery *r)
     } else {
         note_index(r, survey.other_index);
         r->old_index = survey.other_index;
+        memcpy(r->unasked, survey.unasked, sizeof r->unasked);
         return true;
     }
     hint_stop(r);

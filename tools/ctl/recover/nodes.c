@@ -1,5 +1,6 @@
 /* What runs at the members' addresses. During a recovery, that can be nodes of the old cluster and of the new one at the same
  * time. A client stays with the first cluster that it meets, so each node is asked in a session of its own. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -79,6 +80,17 @@ static void add_node(struct recover_survey *survey, const struct recovery *r,
     }
 }
 
+/* This host's own data is read from its directory. */
+static void add_unasked(struct recover_survey *survey, const struct recovery *r,
+                        const struct checkup_member *m)
+{
+    size_t len = strlen(survey->unasked);
+    if (strtoull(m->id, NULL, 10) != r->setup.node_id) {
+        snprintf(survey->unasked + len, sizeof survey->unasked - len, "%snode %s at %s",
+                 len > 0 ? ", " : "", m->id, m->node);
+    }
+}
+
 struct recover_survey nodes_survey(struct recovery *r, const struct recover_record *record)
 {
     struct recover_survey survey = {0};
@@ -86,6 +98,7 @@ struct recover_survey nodes_survey(struct recovery *r, const struct recover_reco
     struct status status;
     for (const char *at = r->members; checkup_next_member(&at, &m); survey.count++) {
         if (!host_answers(m.node, NULL)) {
+            add_unasked(&survey, r, &m);
             continue;
         }
         survey.listening++;
@@ -93,6 +106,7 @@ struct recover_survey nodes_survey(struct recovery *r, const struct recover_reco
             add_node(&survey, r, record, &m, &status);
         } else {
             survey.silent++;
+            add_unasked(&survey, r, &m);
         }
     }
     if (survey.has_begun && ask(&r->session, survey.address, CLIENT_TARGET_LEADER, &status)) {

@@ -16,6 +16,8 @@
 #include "base/crc32c.h"
 #include "tools/ctl/check/checkup.h"
 
+#define SURVIVOR_ADVICE "see \"If a node has survived\" in docs/operations/backup-and-restore.md"
+
 /* The checkpoint is larger than the snapshot, and the log needs its first segment. */
 #define DATA_SIZE_FACTOR 2
 #define LOG_SIZE_MIN     (64ULL << 20)
@@ -149,15 +151,29 @@ static void mention_earlier(const struct recovery *r)
     }
 }
 
-static void warn_of_newer_node(const struct recovery *r)
+/* These are only warnings, because an unattended recovery must go on. */
+static void warn_of_newer_nodes(const struct recovery *r)
 {
-    if (r->has_backup && source_find_target(r) == NULL && r->old_index > r->record.index) {
+    if (r->has_backup && source_find_target(r) != NULL) {
+        return; /* an earlier state was asked for */
+    }
+    if (r->old_index > r->record.index) {
         ctl_say("warning: the data of an old node is intact, and has %" PRIu64
-                " log entries more than the backup",
+                " log entries more than the backup. They may include orders, whose units the "
+                "recovered cluster would sell again",
                 r->old_index - r->record.index);
-        ctl_hint(
-            "start the old cluster if you can. Otherwise 'holdfastctl snapshot save --node ID' "
-            "keeps those entries: see docs/reference/manual-restore.md");
+    }
+    if (r->has_backup && r->unasked[0] != '\0') {
+        ctl_say("warning: these members could not be asked: %s. If their data is intact, it may "
+                "have orders that the backup lacks",
+                r->unasked);
+    }
+    if (r->has_backup && (r->old_index > r->record.index || r->unasked[0] != '\0')) {
+        ctl_hint("start the old nodes that are intact, and continue only if they are no "
+                 "majority: " SURVIVOR_ADVICE);
+    } else if (r->old_index > r->record.index) {
+        ctl_hint("keep the old data, and check the last payments before you resume "
+                 "selling: " SURVIVOR_ADVICE);
     }
 }
 
@@ -215,7 +231,7 @@ static enum ctl_exit recover(struct recovery *r)
         ctl_say("nothing was changed");
         return CTL_FAILURE;
     }
-    warn_of_newer_node(r);
+    warn_of_newer_nodes(r);
     return carry_out(r);
 }
 

@@ -88,6 +88,7 @@ struct recovery {
     int64_t known_ms;     /* when the newest snapshot of any backup was saved */
     uint64_t saved_index; /* the highest log index in the name of any backup's file */
     uint64_t old_index;   /* the last log index of an old node that is still intact, or 0 */
+    char unasked[RECOVER_MEMBERS_SIZE]; /* as in struct recover_survey */
 
     bool needs_dump, needs_adoption, has_adopted_server;
     bool needs_bundle;
@@ -131,6 +132,8 @@ json_t *installation_run_ctl(const char *const *words);
 struct recover_survey {
     size_t count, listening;
     size_t silent; /* they listen, but do not answer */
+    /* The other hosts' nodes that gave no answer: "node 2 at ADDRESS, node 3 at ADDRESS". */
+    char unasked[RECOVER_MEMBERS_SIZE];
 
     /* The cluster of the record. */
     size_t restored; /* nodes that have its data */
