@@ -265,6 +265,9 @@ void cluster_warn(const struct cluster_view *v, cluster_problem_cb tell, void *c
             tell(ctx, text);
         }
     }
+    if (v->persist != NULL && v->persist->schema_warning[0] != '\0') {
+        tell(ctx, v->persist->schema_warning);
+    }
     if (v->persist != NULL && v->persist->sinks_suspect) {
         tell(ctx, CLUSTER_SINKS_SUSPECT);
     }

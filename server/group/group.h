@@ -21,6 +21,7 @@
 #include "server/group/fine_timer.h"
 #include "server/group/persist_driver.h"
 #include "server/group/requester.h"
+#include "server/group/schema_watch.h"
 #include "server/group/submit_queue.h"
 #include "server/group/warm_up.h"
 
@@ -108,6 +109,7 @@ struct group {
     struct persist_driver *persist;
     struct archive *archive; /* NULL: no PostgreSQL is configured */
     struct audit_copy *audit_copy;
+    struct schema_watch schema_watch;
     struct recalls *recalls;
     struct checkpoint_driver checkpoints;
     struct warm_up warm_up;
@@ -162,6 +164,7 @@ int group_join(struct group *g, struct group_state *state);
  *     members             the change of the membership under way
  *     settings            the same for settings of the cluster
  *     audit_copy          new entries of the audit log go to PostgreSQL
+ *     schema_watch        whether PostgreSQL has the migrations of the data format
  *     group_turn
  *
  * draining: the node is about to stop; nothing new is begun. */

@@ -117,6 +117,7 @@ struct persister_status {
     struct persister_leaving leaving[PERSISTER_LEAVING_MAX]; /* with several servers; likewise */
     uint32_t leaving_count;
     bool sinks_suspect; /* see persister_note_loss; as last seen while leading */
+    uint64_t schema;    /* the last migration, as of the last connection; 0: none, or not known */
 };
 void persister_get_status(const struct persister *p, struct persister_status *out);
 /* holdfast_persist_* families; with several persisters, each sample names the server. */

@@ -649,9 +649,7 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     r->described = any_described(events, count);
     r->migration = r->described ? SCHEMA_PAYMENTS : SCHEMA_OLDEST;
     choose_order_columns(r, m);
-    if (persister_totals_write(&r->later, m, &r->json)) {
-        need_migration(r, SCHEMA_TOTALS);
-    }
+    need_migration(r, persister_totals_write(&r->later, m, &r->json));
     for (size_t i = 0; i < m->orders_count; i++) {
         put_refund(r, &m->orders[i]);
         put_details(r, &m->orders[i]);

@@ -16,21 +16,25 @@ static void put_order(struct text *json, const struct persister_event *e)
     text_append(json, "}", 1);
 }
 
-bool persister_totals_write(struct text *sql, const struct persister_merge *m, struct text *json)
+uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m,
+                                struct text *json)
 {
+    uint32_t migration = 0;
     text_clear(json);
     for (size_t i = 0; i < m->orders_count; i++) {
-        if (m->orders[i].placed == NULL && m->orders[i].last->migration >= SCHEMA_TOTALS) {
+        const struct persister_event *last = m->orders[i].last;
+        if (m->orders[i].placed == NULL && last->migration >= SCHEMA_TOTALS) {
+            migration = last->migration > migration ? last->migration : migration;
             text_append(json, json->len == 0 ? "[" : ",", 1);
-            put_order(json, m->orders[i].last);
+            put_order(json, last);
         }
     }
     if (json->len == 0) {
-        return false;
+        return 0;
     }
     text_append(json, "]", 1);
     text_appendf(sql, "SELECT holdfast.put_totals(");
     sql_put_literal(sql, (struct str){json->data, (uint32_t)json->len});
     text_appendf(sql, ");");
-    return true;
+    return migration;
 }

@@ -7,7 +7,9 @@
 #include "base/text.h"
 #include "storage/postgres/writer/persister_merge.h"
 
-/* Appends it, to follow holdfast.change_orders. False: no order needs it. json: scratch. */
-bool persister_totals_write(struct text *sql, const struct persister_merge *m, struct text *json);
+/* Appends it, to follow holdfast.change_orders. json: scratch. Returns the migration that has all of its columns, because an
+ * older function would ignore the others; 0: no order needs it. */
+uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m,
+                                struct text *json);
 
 #endif

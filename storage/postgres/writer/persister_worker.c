@@ -531,6 +531,13 @@ static uint64_t watch_sinks(struct worker *w, uint64_t now_ms)
     return s->sinks_suspect ? w->sinks_at_ms : UINT64_MAX;
 }
 
+static void publish_schema(struct worker *w)
+{
+    pthread_mutex_lock(&w->mutex);
+    w->shared.status.schema = w->stream.schema;
+    pthread_mutex_unlock(&w->mutex);
+}
+
 static void publish_leaving(struct worker *w)
 {
     pthread_mutex_lock(&w->mutex);
@@ -573,6 +580,9 @@ static uint64_t advance(struct worker *w, uint32_t ready, uint64_t now_ms)
     }
     bool opening = s->state == STREAM_STARTING;
     enum stream_state state = stream_tick(s, ready, now_ms);
+    if (opening) {
+        publish_schema(w);
+    }
     if (state == STREAM_STARTING && s->step == START_CREATE) {
         publish_creating(w);
     }

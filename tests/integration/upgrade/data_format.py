@@ -6,6 +6,7 @@ Usage: data_format.py BUILD [NAME ...]     NAME: a test function below
 import concurrent.futures
 import functools
 import json
+import lzma
 import pathlib
 import sys
 import uuid
@@ -14,11 +15,15 @@ from typing import Any
 import harness
 import first_format
 from cluster import Cluster
+from clusters.persisting import persister, wait_persisted
 from clusters.unstarted import nodes
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
 from earlier_build import SKIPPED, build_of
 from skips import require_postgres, skip_part
+
+sys.path.insert(0, str(harness.ROOT / "tests/golden"))
+from check import Old, check_new_work  # noqa: E402
 
 BUILD = harness.build()
 RELEASED, NEEDED = 6, 33  # the format of new clusters, and the last migration that it needs
@@ -201,6 +206,48 @@ def test_restored(_server: PrivatePostgres) -> None:
         c.ctl("cluster", "resume", "--yes")
         c.wait("an order by the same gateway", lambda: c.stage.place("S", "ann", "after").status == 201)
         assert c.stage.expect(200, "GET", "/v1/skus/A", who="backend").json["reserved"] == 2
+
+
+def test_a_dump_from_before_the_migration(server: PrivatePostgres) -> None:
+    """The data and the schema are those of release 0.3.0, which has no column for closed exchanges."""
+    golden, url = harness.ROOT / "tests/golden/format5-3e526ac3", server.database("old_dump")
+    server.load(url, lzma.decompress((golden / "database.sql.xz").read_bytes()))
+    lacks = f"format {RELEASED} needs {NEEDED}: run holdfastctl migrate up"
+    with Old(BUILD, golden, options=["--postgres-url", url]) as c:
+        def warns() -> bool:
+            return any(lacks in warning for warning in c.ctl_json("status", status=None)["warnings"])
+
+        def is_closed(database: str) -> bool:
+            return server.sql(f"SELECT exchanges_closed FROM holdfast.orders WHERE holdfast.order_id_text(id) = '{order}'",
+                              url=database) == "t"
+
+        order, backup = check_new_work(c), pathlib.Path(c.path("backup"))
+        wait_persisted(c)
+        dump = server.dump(url)
+        service = c.start_backup(backup, "--postgres-url", url)
+        c.wait("the backup's dump", lambda: list(backup.glob("*/*.dump")))
+        migrate(c, url)
+        c.ctl(*RAISE)
+        assert not warns()
+        c.ctl("order", "set", order, "--exchanges", "closed")
+        restore = ("backup", "restore", backup, c.path("snapshot"), "--index", c.node(1).status()["commit_index"])
+        c.wait("the backup's log", lambda: c.ctl_succeeds(*restore, "--no-postgres"))
+        service.stop()
+        rebuilt = server.database("old_dump_rebuilt")
+        c.ctl(*restore, "--postgres-url", rebuilt, says="migrations were applied")
+        assert is_closed(rebuilt)
+
+        c.node(1).stop()
+        server.sql("DROP SCHEMA holdfast CASCADE", url=url)
+        server.load(url, dump)
+        c.node(1).start()
+        c.wait_ready()
+        c.wait("the warning", warns)
+        c.wait("writing stops", lambda: f"{NEEDED} is needed" in persister(c).get("error", ""))
+        c.ctl("persist", "accept-loss", "--yes", "--postgres-url", url, status=REFUSED, says=lacks)
+        migrate(c, url)
+        c.wait("the order's row", lambda: is_closed(url))
+        c.wait("the end of the warning", lambda: not warns())
 
 
 def outcome(name: str, running: concurrent.futures.Future) -> None:

@@ -1,6 +1,7 @@
 /* The PostgreSQL part of backup restore.
  *
- * An empty database gets a dump (restore_dumps.c). A database that is behind the restored state is
+ * An empty database gets a dump (restore_dumps.c). A schema that is too old for the restored
+ * data format is migrated. A database that is behind the restored state is
  * rolled forward from the log (server/start/replay_database.h). One that is ahead is left alone,
  * because persist adopt rewinds it. Every step commits atomically and depends only on what the
  * database holds, so an interrupted run can be repeated. */
@@ -57,6 +58,22 @@ static enum ctl_exit inspect_server(struct ctl *ctl, struct ctl_servers *s, size
         rv = CTL_REFUSED;
     }
     json_decref(records);
+    return rv;
+}
+
+/* A dump can be older than the `migrate up` that came before a raise of the data format. */
+static enum ctl_exit migrate_old_dumps(struct ctl *ctl, const struct ctl_servers *s,
+                                       const struct restore_point *point)
+{
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; i < s->known.count && rv == CTL_OK; i++) {
+        char version[16];
+        if (postgres_value(s->connections[i], "SELECT max(version) FROM holdfast.schema_migrations",
+                           NULL, version, sizeof version) > 0 &&
+            strtoul(version, NULL, 10) < point->schema) {
+            rv = migrate_if_needed(ctl, &s->known.items[i]);
+        }
+    }
     return rv;
 }
 
@@ -216,6 +233,7 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
         rv = inspect_server(ctl, servers, i, point, &is_empty[i]);
     }
     rv = rv == CTL_OK ? restore_dumps(servers, is_empty, point, &loaded) : rv;
+    rv = rv == CTL_OK ? migrate_old_dumps(ctl, servers, point) : rv;
     rv = rv == CTL_OK ? read_state(ctl, servers, &database) : rv;
     if (rv != CTL_OK) {
         return rv;

@@ -86,6 +86,9 @@ enum ctl_exit persist_status(struct ctl *ctl)
         ctl_say("%" PRIu64 " events that PostgreSQL had lost were written again",
                 s->events_rewritten);
     }
+    if (s->schema_warning[0] != '\0') {
+        ctl_say("warning: %s", s->schema_warning);
+    }
     if (s->sinks_suspect) {
         ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
     }
@@ -246,7 +249,7 @@ static void count_missing(void *ctx, const struct migrate_state *state)
 }
 
 /* Only if something is missing: a role that may not change the schema can see that nothing is. */
-static enum ctl_exit migrate_if_needed(struct ctl *ctl, const struct postgres_server *server)
+enum ctl_exit migrate_if_needed(struct ctl *ctl, const struct postgres_server *server)
 {
     char error[512] = "";
     size_t missing = 0;

@@ -26,6 +26,9 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
         ctl_say("the leader has no PostgreSQL configured: nothing was changed");
         ctl_hint("holdfastctl persist status");
         rv = CTL_REFUSED;
+    } else if (s->schema_warning[0] != '\0') { /* the rows would lack their newest columns */
+        ctl_say("%s, and then this command again", s->schema_warning);
+        rv = CTL_REFUSED;
     } else {
         l->connected = s->connected;
         l->events_first = s->events_first;

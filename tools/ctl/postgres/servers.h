@@ -48,6 +48,8 @@ enum ctl_exit servers_outcome(const struct ctl_servers *s);
 void servers_read_cluster(PGconn *c, char id[static CTL_CLUSTER_SIZE]);
 /* Whether shards lie on this server: a new one has none until some are moved there. True when this role may not know. */
 bool servers_has_shards(const struct ctl_servers *s, size_t server);
+/* Applies the migrations that one server lacks, and says so. */
+enum ctl_exit migrate_if_needed(struct ctl *ctl, const struct postgres_server *server);
 /* For a cluster that is about to begin: applies the migrations that these databases lack. Says what could not be done:
  * the nodes then begin with what is there. */
 void migrations_prepare(struct ctl *ctl, struct ctl_servers *s, const char *cluster);
