@@ -263,6 +263,8 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
         return line_leave(e, c, r);
     case COMMAND_SALE_DRAW:
         return sale_draw(e, c, r);
+    case COMMAND_DRAW_STORED:
+        return draw_stored(e, c, r);
     case COMMAND_NOTE: /* its author makes the entry */
         return RESULT_OK;
     case COMMAND_CREDENTIAL_REVOKE:

@@ -67,7 +67,23 @@ bool engine_draw_is_settled(const struct engine *e, struct str sale, struct repl
  * skipped when others change. A call may find none and still have a cursor. */
 size_t engine_list_not_drawn(const struct engine *e, struct str sale, uint64_t *cursor,
                              struct entry_view *out, size_t max);
-/* Ids of all who take part in the draw of a sale, ascending: once it is sealed, those of the seal. */
+
+#define DRAW_PAGE_IDS 2048 /* of a draw's list in one response or row: some 2 ms of the loop */
+
+struct draw_list_view {
+    uint32_t cursor; /* with which engine_next_draw_list continues after this list */
+    struct str sale;
+    const uint8_t *seal; /* 32 bytes */
+    uint64_t entries;    /* that were sealed */
+    bool is_whole;       /* all of them are in memory */
+    bool is_due;         /* its retention is over, and it waits for COMMAND_DRAW_STORED */
+};
+/* False: the sale has no sealed list. */
+bool engine_get_draw_list(const struct engine *e, struct str sale, struct draw_list_view *out);
+/* The next sealed list that has entries in memory. The first cursor is 0. False: there is none. */
+bool engine_next_draw_list(const struct engine *e, uint32_t cursor, struct draw_list_view *out);
+/* Ids of all who take part in the draw of a sale, ascending: while the list is whole, those of the seal. The cursor
+ * is a position in the list. */
 size_t engine_list_draw(const struct engine *e, struct str sale, uint64_t *cursor, uint64_t *ids,
                         size_t max);
 

@@ -14,6 +14,7 @@
 #include "engine/cluster/database.h"
 
 #include "engine/event_queue.h"
+#include "engine/sales/sale.h"
 #include "engine/state/status.h"
 
 #define ROOM_SHARE 16 /* of each table is kept free */
@@ -31,6 +32,11 @@ enum result database_set(struct engine *e, const struct command *c, struct reply
         scalars_edit(e, 0)->no_database = none ? 1 : 0;
     }
     event_trim(e, EVENTS_TRIM_MAX);
+    if (none && rule_in_force(e, RULE_DRAW_LIST_IS_STORED)) {
+        for (uint32_t sale = 1; sale <= table_used(e, TABLE_SALE); sale++) {
+            sale_unpark(e, sale); /* nobody will store the list of its draw */
+        }
+    }
     return RESULT_OK;
 }
 

@@ -5,7 +5,8 @@
  *
  * Sealing and ranking take DRAW_STEP entries a batch, in the order of their ids. From draws_ms on the
  * tree of draws does not change: who leaves stays in it. Only clearing a rehearsal, and forgetting a
- * sale that is over, take entries out; then the list ends early, and nobody needs it.
+ * sale that is over, take entries out. A sale is forgotten only when the leader has reported that
+ * PostgreSQL has its list (server/group/copies/draw_copy.h).
  *
  * The seal is the SHA-256 of the ids of all waiting entries in ascending order, each as 16 hex
  * digits and a line feed. A rank is the first 8 bytes, big-endian, of SHA-256(value, line feed,
@@ -16,6 +17,7 @@
 #include <sodium.h>
 
 #include "engine/sales/entry.h"
+#include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 #include "engine/turns/turns.h"
 
@@ -129,6 +131,32 @@ void draws_run(struct engine *e)
     uint32_t sale = due_heap_first(&e->draws_due);
     (sale_line_at(e, sale)->stage == DRAW_RANKING ? rank_step : seal_step)(e, sale);
     draw_schedule(e, sale);
+}
+
+bool draw_awaits_storage(const struct engine *e, uint32_t sale)
+{
+    const struct sale_line *l = sale_line_at(e, sale);
+    return l->draws_ms != 0 && l->is_stored == 0 && has_database(e) &&
+           rule_in_force(e, RULE_DRAW_LIST_IS_STORED) && draw_size(e, sale) > 0;
+}
+
+/* A report before the end of the retention is ignored, because the draw can still begin again. */
+enum result draw_stored(struct engine *e, const struct command *c, struct reply *r)
+{
+    if (!rule_in_force(e, RULE_DRAW_LIST_IS_STORED)) {
+        return RESULT_INVALID;
+    }
+    uint32_t sale = sale_find(e, c->draw_stored.sale);
+    if (sale == 0) {
+        return refuse_not_found(r, SUBJECT_SALE);
+    }
+
+    /* Must succeed from here. */
+    if (sale_at(e, sale)->due_ms == SALE_PARKED && draw_awaits_storage(e, sale)) {
+        sale_line_edit(e, sale)->is_stored = 1;
+        sale_unpark(e, sale);
+    }
+    return RESULT_OK;
 }
 
 void draw_begin_again(struct engine *e, uint32_t sale)

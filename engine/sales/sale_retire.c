@@ -2,6 +2,7 @@
 #include "engine/sales/sale_retire.h"
 
 #include "engine/event_queue.h"
+#include "engine/sales/draw.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
@@ -43,7 +44,7 @@ static void set_due(struct engine *e, uint32_t slot, int64_t due_ms)
 void sale_retire_step(struct engine *e, uint32_t slot)
 {
     const struct sale *s = sale_at(e, slot);
-    if (members_needed(e, s)) {
+    if (members_needed(e, s) || draw_awaits_storage(e, slot)) {
         set_due(e, slot, SALE_PARKED);
         return;
     }

@@ -176,7 +176,7 @@ struct sale {
     char title[TITLE_SIZE_MAX];
 };
 _Static_assert(sizeof(struct sale) == 600, "no padding");
-#define SALE_PARKED  (INT64_MAX - 1) /* due, but orders or events still need its members */
+#define SALE_PARKED  (INT64_MAX - 1) /* due, but orders, events or a draw need its members */
 #define SALE_RETIRED INT64_MAX
 
 /* More of a sale, in the slot of its record. */
@@ -207,7 +207,8 @@ struct sale_line {
     uint8_t seal[32];
     uint8_t stage; /* enum draw_stage */
     uint8_t source_size, value_size;
-    uint8_t unused[5];
+    uint8_t is_stored; /* 1: its entries may leave memory; since format 7 */
+    uint8_t unused[4];
     char source[DRAW_TEXT_SIZE_MAX], value[DRAW_TEXT_SIZE_MAX];
 };
 _Static_assert(sizeof(struct sale_line) == 440, "no padding");

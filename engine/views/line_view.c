@@ -1,6 +1,7 @@
 /* Reading the line of a sale: one entry, all by rank, the list of a draw. */
 #include "engine/sales/draw.h"
 #include "engine/sales/entry.h"
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
@@ -28,18 +29,63 @@ static uint64_t sum_smaller(const struct engine *e, struct rank_key from, int64_
     return units;
 }
 
+/* The most units of a SKU that an entry can get if nobody pays. */
+static int64_t units_obtainable(const struct engine *e, uint32_t sale, uint32_t sku)
+{
+    const struct offer *offer = sale_offer(e, sale, sku);
+    if (offer == NULL) {
+        return 0;
+    }
+    int64_t units = INT64_MAX;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        const struct stock_part p = sku_part(e, sku, i);
+        const struct stock_figures f = stock_figures_of(e, p.sku);
+        int64_t made = part_makes(p, f.available + f.reserved - f.missing);
+        units = made < units ? made : units;
+    }
+    units += offer->oversell_allowance;
+    return units > 0 ? units : 0;
+}
+
+/* The units that the first entries of a queue want, without those entries that cannot be filled. Beyond the first few, all
+ * entries count. */
+static uint64_t sum_fillable(const struct engine *e, struct rank_key from, struct rank_sum first)
+{
+    int64_t units_max = units_obtainable(e, from.sale, from.sku);
+    if (first.units - first.count < (uint64_t)units_max) { /* none of them can be too large */
+        return first.units;
+    }
+    uint64_t units = 0;
+    uint32_t member;
+    for (int counted = 0; (member = waiting_first(e, from, units_max)) != 0; counted++) {
+        from = waiting_position(e, from.sku, member);
+        const struct rank_sum passed = waiting_before(e, from);
+        if (passed.count >= first.count) {
+            break;
+        }
+        if (counted == SMALLER_COUNTED_MAX) {
+            return units + first.units - passed.units;
+        }
+        units += line_entry_at(e, member)->quantity;
+        from.slot++;
+    }
+    return units;
+}
+
 static uint64_t larger(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
 
-/* Counts the entry's competitors for one part, in units of its own SKU. The part with the most counts. */
-static void view_competitors(const struct engine *e, uint32_t member, struct stock_part p,
-                             struct entry_view *out)
+/* Counts the entry's competitors for one part, in units of its own SKU. The part with the most counts. Returns the units
+ * that those ahead of it want and can get. */
+static uint64_t view_competitors(const struct engine *e, uint32_t member, struct stock_part p,
+                                 struct entry_view *out)
 {
     uint32_t own_sku = line_entry_at(e, member)->sku;
     uint64_t people = 0;
     uint64_t ahead = 0;
+    uint64_t fillable = 0;
     uint64_t smaller = 0;
     for (uint32_t sku = 0; (sku = waiting_next_sku(e, p.sku, sku)) != 0;) {
         const struct rank_key position = waiting_position(e, sku, member);
@@ -50,11 +96,13 @@ static void view_competitors(const struct engine *e, uint32_t member, struct sto
         int64_t passes = any_passes ? INT64_MAX : (entry_units(e, member, p.sku) - 1) / quantity;
         people += before.count;
         ahead += before.units * quantity;
+        fillable += sum_fillable(e, waiting_queue(sku, position.sale), before) * quantity;
         smaller += sum_smaller(e, position, passes) * quantity;
     }
     out->ahead_people = larger(out->ahead_people, people);
     out->ahead_units = larger(out->ahead_units, (ahead + p.quantity - 1) / p.quantity);
     out->smaller_units = larger(out->smaller_units, (smaller + p.quantity - 1) / p.quantity);
+    return (fillable + p.quantity - 1) / p.quantity;
 }
 
 static void view_entry(const struct engine *e, uint32_t member, struct entry_view *out)
@@ -72,9 +120,16 @@ static void view_entry(const struct engine *e, uint32_t member, struct entry_vie
         .order = x->order,
     };
     out->ranked = out->state == ENTRY_WAITING && (x->trees & ENTRY_HAS_RANK) != 0;
-    for (uint32_t i = 0; out->ranked && i < sku_parts_count(e, x->sku); i++) {
-        view_competitors(e, member, sku_part(e, x->sku, i), out);
+    if (!out->ranked) {
+        return;
     }
+    uint64_t fillable = 0;
+    for (uint32_t i = 0; i < sku_parts_count(e, x->sku); i++) {
+        fillable = larger(fillable, view_competitors(e, member, sku_part(e, x->sku, i), out));
+    }
+    out->unfillable_units = out->ahead_units - fillable;
+    uint64_t obtainable = (uint64_t)units_obtainable(e, m->sale, x->sku);
+    out->lacking_units = x->quantity > obtainable ? x->quantity - obtainable : 0;
 }
 
 bool engine_get_entry(const struct engine *e, struct str sale, struct str user,
@@ -277,6 +332,41 @@ size_t engine_list_not_drawn(const struct engine *e, struct str sale, uint64_t *
         }
     }
     return count;
+}
+
+static bool view_draw_list(const struct engine *e, uint32_t sale, struct draw_list_view *out)
+{
+    const struct sale_line *l = sale_line_at(e, sale);
+    if (l->stage == DRAW_OPEN || l->stage == DRAW_SEALING) {
+        return false;
+    }
+    *out = (struct draw_list_view){
+        .cursor = sale,
+        .sale = sale_id(sale_at(e, sale)),
+        .seal = l->seal,
+        .entries = l->entries,
+        .is_whole = draw_size(e, sale) == l->entries,
+        .is_due = sale_at(e, sale)->due_ms == SALE_PARKED && draw_awaits_storage(e, sale),
+    };
+    return true;
+}
+
+bool engine_get_draw_list(const struct engine *e, struct str sale, struct draw_list_view *out)
+{
+    uint32_t slot = engine_initialized(e) ? sale_find(e, sale) : 0;
+    return slot != 0 && view_draw_list(e, slot, out);
+}
+
+bool engine_next_draw_list(const struct engine *e, uint32_t cursor, struct draw_list_view *out)
+{
+    uint32_t last = engine_initialized(e) ? table_used(e, TABLE_SALE) : 0;
+    for (uint32_t sale = cursor + 1; sale <= last; sale++) {
+        if (sale_at(e, sale)->members != 0 && view_draw_list(e, sale, out) &&
+            draw_size(e, sale) > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t engine_list_draw(const struct engine *e, struct str sale, uint64_t *cursor, uint64_t *ids,

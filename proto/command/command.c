@@ -497,6 +497,9 @@ static void code_body(struct codec *c, struct command *p)
         code_rule(c, p->sale_draw.value.len > 0);
         code_prose(c, &p->sale_draw.by, BY_SIZE_MAX);
         return;
+    case COMMAND_DRAW_STORED:
+        code_id(c, &p->draw_stored.sale);
+        return;
     case COMMAND_ORDER_CANCEL:
         code_order_cancel(c, p);
         return;

@@ -165,6 +165,9 @@ struct command {
             struct str by;          /* as of sale_put */
         } sale_draw;
         struct {
+            struct str sale;
+        } draw_stored;
+        struct {
             uint64_t order;
             struct str user;     /* must own the order; empty: not checked (an admin) */
             uint8_t lines_count; /* 0: all of it; else these units, and the rest is a new order */

@@ -193,6 +193,7 @@ static const struct {
         .action = "payment.progress", .format = 5, .senders = GATEWAY,
         .traits = KIND_MOVES_STOCK | KIND_REPEATABLE,
         .order = AT(payment_progress.order), .about = AT(payment_progress.payment)},
+    [COMMAND_DRAW_STORED] = {.format = 7, .traits = KIND_OF_NODES},
     /* clang-format on */
 };
 

@@ -53,8 +53,9 @@ enum command_kind {
         43, /* an order's units move to a new order: other SKUs, or another user */
     COMMAND_PAYMENT_PROGRESS = 44, /* a payment is under way, or has failed */
     COMMAND_USER_RECALL = 45,      /* what a user has bought by orders that left memory */
+    COMMAND_DRAW_STORED = 46,      /* PostgreSQL has the sealed list of a draw */
 };
-#define COMMAND_KIND_MAX 45
+#define COMMAND_KIND_MAX 46
 
 enum kind_trait {
     KIND_GROWS = 1, /* takes memory and disk: refused while the leader's disk is short of space */

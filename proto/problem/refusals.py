@@ -304,6 +304,12 @@ STATE = (
             result=34,
             cause="The draw has already been made with a different value.",
             solution="There is none, because a draw cannot be repeated."),
+    Problem("DRAW_LIST_GONE", 410, "The draw's list of entries is no longer available",
+            cause="The draw's entries have left the cluster's memory, and PostgreSQL does not have their list. The cluster runs "
+                  "without PostgreSQL, or the entries left memory before data format 7. This says nothing about the fairness "
+                  "of the draw.",
+            solution="[Verify the draw](../guides/waiting-line.md#verify-a-draw) with a copy of the list that was downloaded "
+                     "earlier. The draw still shows its seal and its value."),
     Problem("DENYLISTED", 403, "The user is on the denylist",
             Says("The user is on the denylist permanently.", ctl="holdfastctl denylist list"),
             cases={"r->expires_ms != 0": Says("The user is on the denylist until {until}.", ctl="holdfastctl denylist list")},

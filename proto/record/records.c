@@ -242,6 +242,8 @@ static const struct record_field entry[] = {
     {ENTRY(NULL, ahead_people, SHOW_PLAIN)},
     {ENTRY(NULL, ahead_units, SHOW_PLAIN)},
     {ENTRY(NULL, smaller_units, SHOW_PLAIN)},
+    {ENTRY(NULL, lacking_units, SHOW_PLAIN)},
+    {ENTRY(NULL, unfillable_units, SHOW_PLAIN)},
 };
 ROWS(record_entry, holdfast__entry__descriptor, entry);
 

@@ -73,9 +73,11 @@ struct entry_view {
     /* Of a waiting one with a rank (in a draw: once it is ranked): who has a turn before. */
     bool ranked;
     uint64_t ahead_people, ahead_units;
-    uint64_t
-        smaller_units; /* that smaller entries behind it want; an upper bound if there are many */
-    uint64_t order;    /* that it became; 0: none */
+    /* That smaller entries behind it want; an upper bound if there are many. */
+    uint64_t smaller_units;
+    uint64_t lacking_units;    /* that it would lack even with all available and unpaid units */
+    uint64_t unfillable_units; /* of ahead_units: those of such entries; a lower bound */
+    uint64_t order;            /* that it became; 0: none */
 };
 
 struct lease_view {

@@ -19,10 +19,11 @@
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
-#include "server/group/audit_copy.h"
 #include "server/group/backup_source.h"
 #include "server/group/beginning.h"
 #include "server/group/chunk_source.h"
+#include "server/group/copies/audit_copy.h"
+#include "server/group/copies/draw_copy.h"
 #include "server/group/hold.h"
 #include "server/group/install.h"
 #include "server/group/members.h"
@@ -398,6 +399,7 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
     settings_tick(g->settings, now_ms);
     if (!g->ended) {
         audit_copy_tick(g->audit_copy, now_ms);
+        draw_copy_tick(g->draw_copy, now_ms);
         schema_watch_tick(&g->schema_watch, g, now_ms);
     }
     group_turn(g, draining);
@@ -428,6 +430,7 @@ struct group *group_create(uv_loop_t *loop, const struct group_config *config,
         CHECK(archive_create(&archive, &g->archive) == 0);
     }
     g->audit_copy = audit_copy_create(g);
+    g->draw_copy = draw_copy_create(g);
     g->recalls = recalls_create(g);
     g->installs = installs_create(g);
     g->chunks = chunk_source_create(g);
@@ -520,6 +523,7 @@ static void handle_closed_cb(uv_handle_t *handle)
     members_destroy(g->members);
     settings_destroy(g->settings);
     audit_copy_destroy(g->audit_copy);
+    draw_copy_destroy(g->draw_copy);
     beginning_destroy(g->beginning);
     free(g);
     closed(ctx);

@@ -76,6 +76,7 @@ struct group_host {
 
 struct archive;
 struct audit_copy;
+struct draw_copy;
 struct order_reads;
 struct recalls;
 struct read_requests;
@@ -109,6 +110,7 @@ struct group {
     struct persist_driver *persist;
     struct archive *archive; /* NULL: no PostgreSQL is configured */
     struct audit_copy *audit_copy;
+    struct draw_copy *draw_copy;
     struct schema_watch schema_watch;
     struct recalls *recalls;
     struct checkpoint_driver checkpoints;
@@ -164,6 +166,7 @@ int group_join(struct group *g, struct group_state *state);
  *     members             the change of the membership under way
  *     settings            the same for settings of the cluster
  *     audit_copy          new entries of the audit log go to PostgreSQL
+ *     draw_copy           so do the sealed lists of draws
  *     schema_watch        whether PostgreSQL has the migrations of the data format
  *     group_turn
  *

@@ -370,6 +370,12 @@ bool persist_driver_get_status(const struct persist_driver *d, size_t server,
     return true;
 }
 
+bool persist_driver_is_away(const struct persist_driver *d)
+{
+    struct persister_status status;
+    return d != NULL && persist_driver_get_status(d, 0, &status) && !status.connected;
+}
+
 static uint64_t count_rewritten(const struct persist_driver *d, uint64_t since_ms)
 {
     uint64_t events = 0;

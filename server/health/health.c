@@ -14,7 +14,8 @@
 #include "net/status_http.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"
-#include "server/group/audit_copy.h"
+#include "server/group/copies/audit_copy.h"
+#include "server/group/copies/draw_copy.h"
 #include "server/group/install.h"
 #include "server/health/disk_guard.h"
 #include "server/health/limits_report.h"
@@ -29,12 +30,13 @@ static void put_attention(struct text *lines, bool needed, const char *what)
     }
 }
 
-/* The shards that lie on no PostgreSQL server, and a stuck copy of the audit log. */
+/* The shards that lie on no PostgreSQL server, and a stuck copy of the audit log or of a draw's list. */
 static void put_rows_missing(const struct group *g, struct text *lines)
 {
     struct text missing = TEXT_INIT;
     (void)persist_driver_write_missing(g->persist, &missing);
     (void)audit_copy_write_stuck(g->audit_copy, uv_now(g->loop), &missing);
+    (void)draw_copy_write_stuck(g->draw_copy, uv_now(g->loop), &missing);
     const char *line = text_cstring(&missing);
     for (size_t size; (size = strcspn(line, "\n")) > 0; line += size + 1) {
         text_appendf(lines, "[!]%.*s\n", (int)size, line);

@@ -7,7 +7,8 @@
 #include "engine/views.h"
 #include "server/clock/clock.h"
 #include "server/clock/clock_watch.h"
-#include "server/group/audit_copy.h"
+#include "server/group/copies/audit_copy.h"
+#include "server/group/copies/draw_copy.h"
 #include "server/health/status.h"
 #include "server/node_internal.h"
 
@@ -83,7 +84,8 @@ static void put_attention(const struct group *g, Holdfast__PersistStatusResult *
     struct text lines = TEXT_INIT;
     uint32_t shards = persist_driver_write_missing(g->persist, &lines);
     bool stuck = audit_copy_write_stuck(g->audit_copy, uv_now(g->loop), &lines);
-    m->attention = arena_alloc(arena, (shards + 2) * sizeof(char *));
+    stuck |= draw_copy_write_stuck(g->draw_copy, uv_now(g->loop), &lines);
+    m->attention = arena_alloc(arena, (shards + 3) * sizeof(char *));
     if (shards > 0 || stuck) {
         char *rest = arena_text(arena, str_from(text_cstring(&lines))), *line;
         while ((line = strsep(&rest, "\n")) != NULL && line[0] != '\0') {

@@ -27,7 +27,7 @@
 #include "proto/format.h"
 #include "proto/node/submit_frame.h"
 #include "proto/node/submit_times.h"
-#include "server/group/audit_copy.h"
+#include "server/group/copies/audit_copy.h"
 #include "server/group/hold.h"
 #include "server/group/recalls.h"
 #include "server/health/disk_guard.h"

@@ -6,9 +6,11 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "engine/state/stats.h"
 #include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "storage/postgres/writer/audit_writer.h"
+#include "storage/postgres/writer/draw_writer.h"
 #include "storage/postgres/writer/persister.h"
 
 #define OFFER_EVENTS_MAX   256
@@ -31,6 +33,8 @@ struct roll {
     struct feed feeds[SERVERS_MAX];
     struct audit_writer *audit; /* NULL: the database has no audit log */
     uint64_t audit_id;          /* of the newest entry in the database */
+    struct draw_writer *draws;
+    uint64_t draws_stored; /* commands of that kind that were replayed */
     struct event_view events[OFFER_EVENTS_MAX];
     struct audit_view entries[AUDIT_WRITER_ENTRIES_MAX];
     char *error;
@@ -217,9 +221,38 @@ static int copy_audit_entries(struct roll *roll, size_t backlog)
     return 0;
 }
 
+/* ---- the lists of draws ---- */
+
+/* After COMMAND_DRAW_STORED, a list leaves memory with the next log entry. The restored cluster itself copies the lists that it
+ * still has. */
+static int copy_draw_lists(struct roll *roll, struct text *warnings)
+{
+    const struct engine *e = replay_engine(roll->replay);
+    struct engine_stats stats;
+    engine_get_stats(e, &stats);
+    if (stats.commands[COMMAND_DRAW_STORED] == roll->draws_stored) {
+        return 0;
+    }
+    roll->draws_stored = stats.commands[COMMAND_DRAW_STORED];
+    enum draw_round round;
+    while ((round = draw_writer_tick(roll->draws, e, clock_monotonic_ms())) == DRAW_ROUND_RUNNING) {
+        if (wait_for_persisters(roll) < 0) {
+            return -1;
+        }
+    }
+    if (round == DRAW_ROUND_NO_TABLE) {
+        text_appendf(warnings, "the entry list of a draw is lost, because the database's schema is "
+                               "too old to store it\n");
+    } else if (round == DRAW_ROUND_FAILED) {
+        return backup_fail(roll->error, "PostgreSQL does not accept the entry list of a draw: %s",
+                           draw_writer_error(roll->draws));
+    }
+    return 0;
+}
+
 /* ---- the whole run ---- */
 
-static int write_all(struct roll *roll, uint64_t index)
+static int write_all(struct roll *roll, uint64_t index, struct text *warnings)
 {
     size_t servers = roll->database->servers->count;
     enum replay_status status = REPLAY_APPLIED;
@@ -229,7 +262,8 @@ static int write_all(struct roll *roll, uint64_t index)
                 return -1;
             }
         }
-        if (copy_audit_entries(roll, AUDIT_BACKLOG_MAX) < 0) {
+        if (copy_audit_entries(roll, AUDIT_BACKLOG_MAX) < 0 ||
+            copy_draw_lists(roll, warnings) < 0) {
             return -1;
         }
         status = replay_step(roll->replay, (struct replay_target){index, INT64_MAX}, roll->error);
@@ -260,12 +294,14 @@ int replay_database_run(const struct backup_folder *folder, uint64_t index,
     if (database->has_audit_log) {
         roll->audit = audit_writer_create(database->servers->items[0].url, folder->cluster_id);
     }
+    roll->draws =
+        draw_writer_create(database->servers->items[0].url, folder->cluster_id, NULL, NULL);
     CHECK(uv_loop_init(&roll->loop) == 0);
     int result = open_start(folder, index, roll, warnings);
     for (size_t i = 0; i < database->servers->count && result == 0; i++) {
         result = start_feed(roll, i);
     }
-    result = result < 0 ? result : write_all(roll, index);
+    result = result < 0 ? result : write_all(roll, index, warnings);
     for (size_t i = 0; i < database->servers->count; i++) {
         if (roll->feeds[i].persister != NULL) {
             persister_destroy(roll->feeds[i].persister, NULL, NULL);
@@ -274,6 +310,7 @@ int replay_database_run(const struct backup_folder *folder, uint64_t index,
     uv_run(&roll->loop, UV_RUN_DEFAULT);
     CHECK(uv_loop_close(&roll->loop) == 0);
     audit_writer_destroy(roll->audit);
+    draw_writer_destroy(roll->draws);
     replay_close(roll->replay);
     free(roll);
     return result;

@@ -1,5 +1,5 @@
-/* replay_database: rolls PostgreSQL forward from the archived log, with the nodes' own persister
- * and audit writer, under the id of the cluster that the backup is of.
+/* replay_database: rolls PostgreSQL forward from the archived log, with the nodes' own persister,
+ * audit writer and draw writer, under the id of the cluster that the backup is of.
  *
  * It opens the newest snapshot that still has every event and audit entry that the database lacks.
  * After each log entry it hands the new events to the persisters, before a later acknowledgement in

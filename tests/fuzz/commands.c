@@ -111,6 +111,9 @@ static bool later_example(unsigned i, struct command *c)
         *c = (struct command){COMMAND_USER_RECALL, T("sys"),
                               .user_recall = {T("s"), T("u1"), 9, 1, 2}};
         return true;
+    case 9:
+        *c = (struct command){COMMAND_DRAW_STORED, T("sys"), .draw_stored = {T("t")}};
+        return true;
     default:
         return false;
     }

@@ -16,6 +16,7 @@ static const struct {
     [COMMAND_SALE_CLOSE] = {.weight = 1, .make = make_sale_control},
     [COMMAND_SALE_CLEAR] = {.weight = 3, .make = make_sale_control},
     [COMMAND_SALE_DRAW] = {.weight = 6, .make = make_draw},
+    [COMMAND_DRAW_STORED] = {.weight = 2, .make = make_draw_stored},
     [COMMAND_PAGE_SET] = {.weight = 3, .make = make_page},
     [COMMAND_ELIGIBILITY_GRANT] = {.weight = 16, .make = make_eligibility},
     [COMMAND_ELIGIBILITY_REVOKE] = {.weight = 4, .make = make_eligibility},

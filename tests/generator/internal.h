@@ -103,6 +103,7 @@ void make_eligibility(struct generator *g, struct command *c);
 void make_line_entry(struct generator *g, struct command *c);
 void make_line_exit(struct generator *g, struct command *c);
 void make_draw(struct generator *g, struct command *c);
+void make_draw_stored(struct generator *g, struct command *c);
 void make_page(struct generator *g, struct command *c);
 bool awaits_draw(const struct sale_view *sale);
 

@@ -240,6 +240,11 @@ void make_draw(struct generator *g, struct command *c)
     c->sale_draw.by = some_by(g);
 }
 
+void make_draw_stored(struct generator *g, struct command *c)
+{
+    c->draw_stored.sale = some_sale(g);
+}
+
 /* Long fields make a page fill several records. A hostile page has every field at its longest. */
 void make_page(struct generator *g, struct command *c)
 {

@@ -489,6 +489,9 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         c->format_raise.format = (uint32_t)word_number(s, word_at(s, 1));
     } else if (strcmp(verb, "limits") == 0) {
         read_raise(s, c);
+    } else if (strcmp(verb, "stored") == 0) {
+        c->kind = COMMAND_DRAW_STORED;
+        c->draw_stored.sale = str_from(word_at(s, 1));
     } else if (strcmp(verb, "database") == 0) {
         c->kind = COMMAND_DATABASE_SET;
         c->database_set.none = strcmp(word_at(s, 1), "none") == 0;

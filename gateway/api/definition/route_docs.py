@@ -553,7 +553,9 @@ ENTRIES = {
         "An entry that has become an order returns 404. Cancel that order instead.",
         problems=f"{OTHER_USER}, NOT_FOUND (sale, entry)"),
     "getDraw": Doc(problems="NOT_FOUND"),
-    "getDrawEntries": Doc(problems="NOT_FOUND, NOT_DRAWN"),
+    "getDrawEntries": Doc(
+        "The list stays available after the sale if the cluster has PostgreSQL.",
+        problems="NOT_FOUND, NOT_DRAWN, DRAW_LIST_GONE, ARCHIVE_AWAY"),
     "makeDraw": Doc(
         "Ranks the sealed entries by the public value. A draw is made only once.",
         problems="NOT_FOUND (sale; draw, if the sale has none), DRAWN, NOT_DRAWN"),

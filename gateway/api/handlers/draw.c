@@ -65,6 +65,14 @@ void draws_get(struct exchange *x)
 
 static void answer_ids(struct exchange *x, const Holdfast__Response *r)
 {
+    if (upstream_is_absent(r)) {
+        problem_send(x, PROBLEM_DRAW_LIST_GONE, NULL,
+                     "The entries of this draw have left memory, and their list was not stored.");
+        return;
+    }
+    if (!upstream_found(x, r)) {
+        return;
+    }
     for (size_t i = 0; i < r->draw_ids->n_ids; i++) {
         out_format(&x->http.body, "%016" PRIx64 "\n", r->draw_ids->ids[i]);
     }
@@ -95,7 +103,8 @@ static void read_ids(struct exchange *x, const Holdfast__Response *r)
     if (reads_page(x, &list)) {
         list.limit = 0; /* as many as the node gives at once */
         /* Another node may list the entries from before the seal. */
-        upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_DRAW, &list, UPSTREAM_AFTER, answer_ids);
+        upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_DRAW, &list, UPSTREAM_AFTER | UPSTREAM_ALL,
+                      answer_ids);
     }
 }
 

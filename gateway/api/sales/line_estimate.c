@@ -136,15 +136,18 @@ struct line_estimate line_estimate_at(const Holdfast__Sale *s, const Holdfast__E
         return estimate;
     }
     uint64_t free = line_units_free(o);
-    uint64_t needed = e->ahead_units + e->quantity;
-    estimate.units_left = units_for_line(o, o->reserved);
-    if (needed <= free) {
+    uint64_t needed = e->ahead_units - e->unfillable_units + e->quantity;
+    /* The offer of a kit does not show all parts that are missing. */
+    estimate.units_left =
+        e->lacking_units > 0 ? e->quantity - e->lacking_units : units_for_line(o, o->reserved);
+    if (e->quantity > estimate.units_left) {
+        estimate.can_be_passed = e->smaller_units > 0;
+    } else if (needed <= free) {
         estimate.outlook = OUTLOOK_LIKELY;
         estimate.from_ms = until(s->opens_ms, now_ms);
         estimate.to_ms = estimate.from_ms + 1000 + e->ahead_people * TURN_MS;
     } else {
-        bool keeps_units = s->line_hold_ms != 0 && e->quantity <= estimate.units_left;
-        estimate.can_be_passed = e->smaller_units > 0 && !keeps_units;
+        estimate.can_be_passed = e->smaller_units > 0 && s->line_hold_ms == 0;
         needed += estimate.can_be_passed && !units_return_together(s, e) ? e->smaller_units : 0;
         expect_return(s, e, now_ms, (double)(needed - free), &estimate);
     }

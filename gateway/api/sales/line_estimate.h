@@ -3,7 +3,8 @@
  *
  * Pure. Units that are free go to the first in line at once; those that others have ordered and not paid come
  * back when their time to pay is over, but serve first the orders whose units were written off; sold ones do not.
- * How many will not be paid follows from the sale's orders that have ended. */
+ * How many will not be paid follows from the sale's orders that have ended. An entry that wants more than all these
+ * units is never served, and takes none from the entries behind it. */
 #ifndef GATEWAY_LINE_ESTIMATE_H
 #define GATEWAY_LINE_ESTIMATE_H
 

@@ -1,5 +1,5 @@
-/* order_read: one read that goes on in PostgreSQL, as order_reads.c, history_reads.c, audit_reads.c and missing_reads.c
- * see it.
+/* order_read: one read that goes on in PostgreSQL, as order_reads.c, history_reads.c, audit_reads.c, draw_reads.c and
+ * missing_reads.c see it.
  * Nobody else includes this. */
 #ifndef SERVER_GROUP_ORDER_READ_H
 #define SERVER_GROUP_ORDER_READ_H
@@ -29,6 +29,10 @@ struct order_read {
     struct missing *missing;       /* of orders whose units are missing; else NULL */
     struct history *history;       /* of one; else NULL */
     struct archive_history *audit; /* of the audit log: what is asked; else NULL */
+    struct draw_question {
+        uint64_t position, entries; /* of the page's first entry; of the whole list */
+        uint32_t limit;
+    } draw;
 };
 
 struct order_reads {
@@ -61,6 +65,11 @@ void history_free(struct history *h);
 
 void audit_reads_take(struct order_reads *reads, struct requester *from,
                       const Holdfast__Request *request);
+
+/* ---- draw_reads.c ---- */
+
+void draw_reads_take(struct order_reads *reads, struct requester *from,
+                     const Holdfast__Request *request);
 
 /* ---- missing_reads.c ---- */
 

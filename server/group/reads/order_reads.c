@@ -357,6 +357,9 @@ bool order_reads_take(struct order_reads *reads, struct requester *from,
     } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG) {
         audit_reads_take(reads, from, request);
         return true;
+    } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_DRAW) {
+        draw_reads_take(reads, from, request);
+        return true;
     } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_ORDERS &&
                request->list_orders->archive) {
         take_list(reads, from, request);

@@ -14,8 +14,6 @@
 
 /* Calls of an engine list for one page: bounds the time of one request. */
 #define LIST_ROUNDS_MAX 1024
-/* Ids of a draw's list in one answer: some 2 ms of the loop. */
-#define DRAW_IDS_MAX 2048
 /* Of the digest that is asked for: some 2 ms of the loop. */
 #define DIGEST_BLOCKS_MAX 16384
 /* Orders of a user that are looked through for another paid one. Who has more is no person at a page. */
@@ -411,24 +409,6 @@ static void answer_buyer(struct answer *a)
                     a->response, a->arena);
 }
 
-/* The list of a draw, as it is sealed. */
-static void answer_draw(struct answer *a)
-{
-    const Holdfast__List *list = a->request->list_draw;
-    struct page p;
-    if (!page_open(a, list, &p)) {
-        return;
-    }
-    Holdfast__DrawIds *m = arena_alloc(a->arena, sizeof *m);
-    holdfast__draw_ids__init(m);
-    size_t max = list->limit != 0 ? list->limit : DRAW_IDS_MAX;
-    m->ids = arena_alloc(a->arena, max * sizeof m->ids[0]);
-    m->n_ids = engine_list_draw(a->engine, str_from(list->sale), &p.cursor, m->ids, max);
-    page_close(a, &p);
-    a->response->body_case = HOLDFAST__RESPONSE__BODY_DRAW_IDS;
-    a->response->draw_ids = m;
-}
-
 /* Returns false when the request is none of ours. */
 static bool answer(struct answer *a)
 {
@@ -447,9 +427,6 @@ static bool answer(struct answer *a)
     switch ((int)a->request->body_case) {
     case HOLDFAST__REQUEST__BODY_GET_PLACED:
         answer_placed(a);
-        return true;
-    case HOLDFAST__REQUEST__BODY_LIST_DRAW:
-        answer_draw(a);
         return true;
     case HOLDFAST__REQUEST__BODY_GET_BUYER:
         answer_buyer(a);

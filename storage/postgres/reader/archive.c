@@ -270,7 +270,7 @@ void archive_list_history(struct archive *a, const struct archive_history *histo
     const struct archive_question question = {.shard = history->shard, .history = *history};
     if (history->kind == HISTORY_SINKS) {
         ask_all(a, &question, &(struct gathering){.cb = cb, .ctx = ctx, .of_sinks = true});
-    } else if (history->kind == HISTORY_AUDIT) {
+    } else if (history->kind == HISTORY_AUDIT || history->kind == HISTORY_DRAW) {
         ask(a, &question, false, 0, cb, ctx);
     } else {
         ask_shard(a, &question, history->shard, cb, ctx);

@@ -52,6 +52,7 @@ enum archive_history_kind {
     HISTORY_MONEY, /* what was paid for an order, and what went back: Money, newest first */
     HISTORY_SINKS, /* how far webhooks and other receivers of events are: Sink, by name */
     HISTORY_AUDIT, /* who did what: AuditEntry, newest first; on the first server */
+    HISTORY_DRAW, /* the page of a sealed list with the last entry before `before`: DrawPage; likewise */
 };
 
 /* Which entries of the audit log: those that match all of these. What is empty or 0 matches. */
@@ -66,10 +67,10 @@ struct audit_filter {
 
 struct archive_history {
     enum archive_history_kind kind;
-    char of[ID_SIZE_MAX + 1]; /* the SKU, the sale */
+    char of[ID_SIZE_MAX + 1]; /* the SKU, the sale, the seal in hex */
     uint64_t order;           /* the order */
     uint32_t shard, shards;   /* of its events; of the cluster */
-    uint32_t limit;           /* of changes: at most so many, */
+    uint32_t limit;           /* of a draw: its entries. Of changes: at most so many, */
     uint64_t before;          /* and only those before this event; 0: all */
     uint64_t persisted;       /* see archive_get_order */
     struct audit_filter audit;
@@ -127,7 +128,7 @@ struct archive_list {
 void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,
                          void *ctx);
 
-/* ARCHIVE_FOUND, also without entries; ARCHIVE_ABSENT: PostgreSQL has no such order. */
+/* ARCHIVE_FOUND, also without entries; ARCHIVE_ABSENT: PostgreSQL has no such order, or not the whole list of the draw. */
 void archive_list_history(struct archive *a, const struct archive_history *history, archive_cb cb,
                           void *ctx);
 

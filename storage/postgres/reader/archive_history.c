@@ -75,6 +75,14 @@ static const struct list {
          " AND ($to = 0 OR happened_at < to_timestamp($to / 1000.0))"
          " AND ($refused = 0 OR outcome <> 'OK') ORDER BY id DESC LIMIT $limit",
          "sequence DESC", "1", "SELECT coalesce(max(id), 0) FROM holdfast.audit_log"},
+    [HISTORY_DRAW] = {&holdfast__draw_page__descriptor,
+                      "SELECT entries_before, entry_ids FROM holdfast.draw_lists WHERE seal = $of"
+                      " AND entries_before < $before ORDER BY entries_before DESC LIMIT 1",
+                      "entries_before",
+                      "SELECT (entries_before + octet_length(entry_ids) / 17 = $limit)::integer"
+                      " FROM holdfast.draw_lists WHERE seal = $of"
+                      " ORDER BY entries_before DESC LIMIT 1",
+                      "SELECT 0"},
 };
 
 /* Numbers stand in the text, so that PostgreSQL plans for the one partition. */

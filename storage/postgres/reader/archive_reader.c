@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "storage/postgres/connection/connect.h"
+#include "storage/postgres/reader/archive_history.h"
 
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 1000
@@ -272,6 +273,11 @@ static struct archive_answer *answer_of(const struct archive_reader *r,
     const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
     if (sqlstate != NULL && strcmp(sqlstate, "42P01") == 0) { /* undefined_table */
+        if (request->question.history.kind == HISTORY_DRAW) { /* an older schema keeps no lists */
+            struct archive_answer *absent = archive_answer_entries(0);
+            absent->outcome = ARCHIVE_ABSENT;
+            return absent;
+        }
         return archive_answer_away(
             "the database has no holdfast tables: run holdfastctl migrate up");
     } else if (sqlstate != NULL && (strcmp(sqlstate, "42703") == 0 ||  /* undefined_column */

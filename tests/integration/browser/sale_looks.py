@@ -57,6 +57,8 @@ TRUTHS = (
     ("line", {"entry": {"people_ahead": 0, "outlook": "likely"}}, "You are in line", "You are next"),
     ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "can_be_passed": True}}, "You are in line", "Smaller requests"),
     ("line", {"entry": {"outlook": "unlikely"}}, "You are in line", "none for you"),
+    ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "quantity": 2, "units_left": 1}}, "You are in line", "none for you"),
+    ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "quantity": 2, "units_left": 2}}, "You are in line", "may be one"),
     ("line", {"entry": {"wait_ms": {"from": 900000, "to": 14400000}}}, "You are in line", "15 minutes–4 hours"),
     ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", opening_day),
     ("soon", {"sale": {**DRAW, "opens_at": -1}, "entry": None, "until": "2000-01-01T00:00:00Z"}, "Entries are closed",

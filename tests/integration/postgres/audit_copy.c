@@ -21,7 +21,7 @@
 #include "proto/record/audit.h"
 #include "proto/record/order_id.h"
 #include "proto/record/person.h"
-#include "server/group/audit_copy.h"
+#include "server/group/copies/audit_copy.h"
 #include "server/group/reads/order_reads.h"
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/schema/migrate.h"

@@ -328,6 +328,49 @@ def test_units_are_kept_for_a_pair(shop):
     assert release_one_by_one(shop, "held", orders) == ["pair", "single-0", "single-1"]
 
 
+def test_an_entry_that_cannot_be_filled(shop):
+    def enter(sale, user, quantity, sku=None):
+        shop.call(201, "POST", f"/v1/sales/{sale}/entries", {"user_id": user, "sku": sku or sale, "quantity": quantity})
+        return shop.entry(sale, user)
+
+    never = {"outlook": "unlikely", "wait_ms": None}
+    shop.sale("last", 2)
+    shop.pay(200, shop.place("last", "paid"), "last-1")
+    expect(enter("last", "pair", 2), people_ahead=0, units_left=1, **never)
+    shop.place("last", "unpaid")
+    expect(enter("last", "many", 9), **never)
+    expect(enter("last", "single", 1), people_ahead=2, units_ahead=11, outlook="possible")
+
+    later = ("--opens", "+1h", "--allocation")
+    shop.sale("over", 1, *later, "line")
+    shop.ctl("sale", "put", "over", "--offer", "over=250,oversell=1")
+    expect(enter("over", "three", 3), units_left=2, **never)
+    expect(enter("over", "two", 2), outlook="likely")
+
+    shop.sale("drawn", 2, *later, "draw", "--draws", "+1h", "--draw-source", "dice")
+    wishes = {"single": 1, **{f"three-{i}": 3 for i in range(12)}}
+    for user, quantity in wishes.items():
+        enter("drawn", user, quantity)
+    shop.ctl("sale", "put", "drawn", "--draws", "now")
+    shop.cluster.wait("the draw", lambda: shop.cluster.ctl_succeeds("sale", "draw", "drawn", "6", "--yes"))
+    shop.cluster.wait("the ranks", lambda: "outlook" in shop.entry("drawn", "single"))
+    for user in wishes:
+        expect(shop.entry("drawn", user), outlook="likely" if user == "single" else "unlikely")
+
+    # The only lid that is not sold was written off, which the figures of the kit do not show.
+    shop.sale("lid", 9)
+    shop.sale("pot", 1)
+    shop.ctl("sku", "put", "kit", "--part", "pot", "--part", "lid")
+    shop.ctl("sale", "put", "pot", "--offer", "kit=400")
+    for i in range(8):
+        shop.pay(200, shop.place("lid", f"u{i}"), f"lid-{i}")
+    shop.place("lid", "unpaid")
+    shop.ctl("sku", "write-off", "lid", "1", "--reason", "broken", "--yes")
+    expect(enter("pot", "kit", 1, sku="kit"), units_left=0, **never)
+    shop.place("pot", "unpaid")
+    expect(enter("pot", "single", 1), units_ahead=1, outlook="possible")
+
+
 def test_who_was_not_drawn(shop):
     shop.sale("lots", 2, "--allocation", "draw", "--draws", "+1h", "--draw-source", "dice", "--opens", "+2h")
     users = {f"u{i}" for i in range(9)}

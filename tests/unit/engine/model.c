@@ -350,19 +350,9 @@ void model_trim(struct model *m)
     while (m->events_first < m->events_next &&
            (m->no_database || m->acked[m->events[m->events_first - 1].shard] >= m->events_first)) {
         m->events_first++;
-        for (int i = 0; i < m->sales_count; i++) { /* what a sale was parked for may be gone */
-            struct model_sale *s = &m->sales[i];
-            bool needed = false;
-            for (int j = 0; j < m->orders_count; j++) {
-                needed = needed || (!m->orders[j].gone && m->orders[j].sale == i);
-            }
-            for (int j = 0; j < m->members_count; j++) {
-                needed = needed ||
-                         (m->members[j].sale == i && m->members[j].last_event >= m->events_first);
-            }
-            if (s->parked && !needed) {
-                s->parked = false;
-                s->due = m->time;
+        for (int i = 0; i < m->members_count; i++) { /* what a sale was parked for may be gone */
+            if (m->members[i].last_event == m->events_first - 1) {
+                model_sale_unpark(m, m->members[i].sale);
             }
         }
     }

@@ -75,6 +75,7 @@ struct model_sale {
     uint64_t cleared_events; /* a rehearsal was cleared then: its figures count what came later */
     enum draw_stage stage;
     uint8_t seal[32];
+    bool stored;      /* PostgreSQL has the list */
     uint64_t entries; /* of the sealed list */
     struct str value; /* a constant of the generator's */
     int clearing;     /* 1 + the member that the next step begins with; 0: none is under way */

@@ -1,5 +1,6 @@
 /* Orders that left memory, and the commands that bring them back from PostgreSQL. */
 #include "tests/unit/engine/model_commands.h"
+#include "tests/unit/engine/model_parts.h"
 
 #include "base/check.h"
 #include "proto/record/order_id.h"
@@ -180,6 +181,9 @@ enum result model_database_set(struct model *m, const struct command *c)
     }
     m->no_database = none;
     model_trim(m);
+    for (int i = 0; none && m->format >= 7 && i < m->sales_count; i++) {
+        model_sale_unpark(m, i);
+    }
     return RESULT_OK;
 }
 

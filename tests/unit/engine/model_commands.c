@@ -203,6 +203,8 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
         return model_line_leave(m, c, r);
     case COMMAND_SALE_DRAW:
         return model_sale_draw(m, c, r);
+    case COMMAND_DRAW_STORED:
+        return model_draw_stored(m, c, r);
     case COMMAND_NOTE:
         return RESULT_OK;
     case COMMAND_ORDER_EXCHANGE:

@@ -1,4 +1,5 @@
 /* Orders, answers and sales that leave memory. */
+#include "tests/unit/engine/model_commands.h"
 #include "tests/unit/engine/model_parts.h"
 
 /* A record leaves memory only after the events that are about it, 16 of which go in one step. */
@@ -78,6 +79,41 @@ static bool members_needed(const struct model *m, int sale)
     return false;
 }
 
+void model_sale_unpark(struct model *m, int sale)
+{
+    struct model_sale *s = &m->sales[sale];
+    if (s->parked && !members_needed(m, sale)) {
+        s->parked = false;
+        s->due = m->time;
+    }
+}
+
+static bool awaits_storage(const struct model *m, int sale)
+{
+    bool has_list = false;
+    for (int i = 0; i < m->members_count; i++) {
+        const struct model_member *x = &m->members[i];
+        has_list = has_list || (x->sale == sale && !x->gone && x->entry.in_draw);
+    }
+    return has_list && m->format >= 7 && !m->no_database && !m->sales[sale].stored;
+}
+
+enum result model_draw_stored(struct model *m, const struct command *c, struct reply *r)
+{
+    if (m->format < 7) {
+        return RESULT_INVALID;
+    }
+    int sale = model_find_sale(m, c->draw_stored.sale);
+    if (sale < 0) {
+        return model_not_found(r, SUBJECT_SALE);
+    }
+    if (m->sales[sale].parked && awaits_storage(m, sale)) {
+        m->sales[sale].stored = true;
+        model_sale_unpark(m, sale);
+    }
+    return RESULT_OK;
+}
+
 static void retire_order(struct model *m, int order)
 {
     struct model_order *o = &m->orders[order];
@@ -106,11 +142,7 @@ static void retire_order(struct model *m, int order)
             m->answers[i].gone = true;
         }
     }
-    struct model_sale *s = &m->sales[o->sale];
-    if (s->parked && !members_needed(m, o->sale)) {
-        s->parked = false;
-        s->due = m->time;
-    }
+    model_sale_unpark(m, o->sale);
 }
 
 static void retire_answer(struct model *m, int answer)
@@ -127,7 +159,7 @@ static void retire_answer(struct model *m, int answer)
 static void retire_sale(struct model *m, int sale)
 {
     struct model_sale *s = &m->sales[sale];
-    if (members_needed(m, sale)) {
+    if (members_needed(m, sale) || awaits_storage(m, sale)) {
         s->parked = true;
         return;
     }

@@ -386,6 +386,10 @@ static void test_smaller_requests_can_pass(void **state)
     assert_false(expect_outlook(p, 100, OUTLOOK_POSSIBLE).can_be_passed);
     p->offer.reserved = 1; /* nothing is kept for a request that cannot be filled */
     assert_true(expect_outlook(p, 100, OUTLOOK_UNLIKELY).can_be_passed);
+    p->entry.smaller_units = 0;
+    p->offer.available = 1;
+    p->offer.reserved = 0;
+    assert_int_equal(expect_outlook(p, 100, OUTLOOK_UNLIKELY).to_ms, 0);
 }
 
 /* Units were written off that orders hold: what comes back serves those orders first. */

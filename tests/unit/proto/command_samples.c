@@ -108,6 +108,9 @@ struct command command_sample(enum command_kind kind)
         c.sale_draw.value = id_sample('v', DRAW_TEXT_SIZE_MAX);
         c.sale_draw.by = STR_LITERAL("anna");
         break;
+    case COMMAND_DRAW_STORED:
+        c.draw_stored.sale = STR_LITERAL("sale");
+        break;
     case COMMAND_ORDER_CANCEL:
         c.order_cancel.order = 77;
         c.order_cancel.user = STR_LITERAL("alice");

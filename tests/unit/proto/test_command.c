@@ -495,6 +495,7 @@ static void test_out_of_range(void **state)
     REFUSED(COMMAND_LINE_ENTER, c.line.wish.quantity = 0);
     REFUSED(COMMAND_LINE_ENTER, c.line.user = STR_LITERAL(""));
     REFUSED(COMMAND_LINE_LEAVE, c.line.wish.sku = STR_LITERAL("A"));
+    REFUSED(COMMAND_DRAW_STORED, c.draw_stored.sale = STR_LITERAL(""));
     REFUSED(COMMAND_SALE_DRAW, c.sale_draw.value = STR_LITERAL(""));
     REFUSED(COMMAND_SALE_DRAW, c.sale_draw.value = id_sample('v', DRAW_TEXT_SIZE_MAX + 1));
     REFUSED(COMMAND_ORDER_CANCEL, c.order_cancel.order = 0);

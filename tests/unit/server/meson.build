@@ -36,6 +36,7 @@ test('order-reads',
   executable('test_order_reads', 'test_order_reads.c',
     files('../../../server/group/reads/order_reads.c', '../../../server/group/reads/history_reads.c',
       '../../../server/group/reads/audit_reads.c', '../../../server/group/reads/order_list.c',
+      '../../../server/group/reads/draw_reads.c',
       '../../../server/group/reads/missing_reads.c', '../../../server/group/reads/views.c'),
     dependencies: [engine_dep, engine_test_dep, proto, base, libuv, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)

@@ -88,6 +88,7 @@ static const struct row commands[] = {
     {"nag...s..s", COMMAND_ORDER_EXCHANGE},
     {"nag......s", COMMAND_PAYMENT_PROGRESS},
     {"na........", COMMAND_USER_RECALL},
+    {"na........", COMMAND_DRAW_STORED},
 };
 
 static const struct row requests[] = {

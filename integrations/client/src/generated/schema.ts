@@ -284,7 +284,10 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Get the sealed list of entries */
+        /**
+         * Get the sealed list of entries
+         * @description The list stays available after the sale if the cluster has PostgreSQL.
+         */
         get: operations["getDrawEntries"];
         put?: never;
         post?: never;
@@ -5573,6 +5576,21 @@ export interface components {
              * @enum {string}
              */
             code: "DRAWN";
+        };
+        /** @description The draw's list of entries is no longer available */
+        ProblemDrawListGone: Omit<components["schemas"]["Problem"], "code"> & {
+            /** @constant */
+            type?: "/problems/draw-list-gone";
+            /** @constant */
+            status?: 410;
+            /** @constant */
+            code?: "DRAW_LIST_GONE";
+        } & {
+            /**
+             * @description discriminator enum property added by openapi-typescript
+             * @enum {string}
+             */
+            code: "DRAW_LIST_GONE";
         };
         /** @description The user is on the denylist */
         ProblemDenylisted: Omit<components["schemas"]["Problem"], "code"> & {

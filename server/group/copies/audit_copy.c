@@ -4,7 +4,7 @@
  * A file of changes could fill the ring faster than it is copied. The leader therefore answers
  * BUSY to a frame with several commands of one author while half of the ring is waiting and the
  * copy advances. Single commands never wait. */
-#include "server/group/audit_copy.h"
+#include "server/group/copies/audit_copy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -57,14 +57,6 @@ static bool is_needed(const struct group *g)
            engine_read_audit_log(g->engine, 0, &newest, 1) > 0;
 }
 
-/* The persister reports an outage of the whole server. */
-static bool is_server_away(const struct group *g)
-{
-    struct persister_status status;
-    return g->persist != NULL && persist_driver_get_status(g->persist, 0, &status) &&
-           !status.connected;
-}
-
 /* The entries that the engine has and PostgreSQL lacks. */
 static uint64_t count_waiting(const struct audit_copy *c)
 {
@@ -110,7 +102,7 @@ void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
     uint64_t waiting = count_waiting(c);
     if (c->progress_ms == 0 || advanced || waiting == 0) {
         c->progress_ms = c->advanced_ms = now_ms;
-    } else if (is_server_away(c->group)) {
+    } else if (persist_driver_is_away(c->group->persist)) {
         c->progress_ms = now_ms;
     }
     c->is_advancing = now_ms < c->advanced_ms + AUDIT_COPY_PATIENCE_MS;
