@@ -1,5 +1,5 @@
-/* Small stories in format 5, with the rules that the checker must report for each. A story that breaks a rule has a twin that
- * differs in one respect and breaks none. */
+/* Small stories in formats 5 and 6, with the rules that the checker must report for each. A story that breaks a rule has a twin
+ * that differs in one respect and breaks none. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,9 +12,10 @@
 #include "engine/views.h"
 #include "tests/fairness/search/script.h"
 
-#define HOLD_MS    100
-#define TIMEOUT_MS 10000
-#define CLOSES_MS  100000
+#define HOLD_MS      100
+#define TIMEOUT_MS   10000
+#define CLOSES_MS    100000
+#define RETENTION_MS 1000
 
 #define RULE(rule) (1u << (rule))
 #define STAFF      "k:test"
@@ -32,13 +33,18 @@ static struct command_line units(uint32_t quantity, const char *sku)
 
 /* ---- commands; each has a batch of its own ---- */
 
+static uint64_t next_index(void)
+{
+    return 1 + (uint64_t)script.count * INDEX_STRIDE;
+}
+
 static struct reply submit(const char *scope, struct command c)
 {
     char key[16];
     snprintf(key, sizeof key, "key-%u", script.count);
     c.scope = str_from(scope);
     c.key = str_from(key);
-    assert_true(script_add(&script, script.count + 1, now_ms, &c));
+    assert_true(script_add(&script, next_index(), now_ms, &c));
     trial_continue(&trial, &script);
     return trial.reply;
 }
@@ -53,7 +59,7 @@ static uint64_t succeed(const char *scope, struct command c)
 static void wait_ms(int64_t duration_ms)
 {
     now_ms += duration_ms;
-    assert_true(script_add(&script, script.count + 1, now_ms, NULL));
+    assert_true(script_add(&script, next_index(), now_ms, NULL));
     trial_continue(&trial, &script);
 }
 
@@ -64,7 +70,7 @@ static void deliver(const char *sku, int64_t units)
 }
 
 /* A, B and C have no stock yet, and P is another offer of the pool A. */
-static void begin(uint32_t orders_max)
+static void begin_in_format(uint32_t format, uint32_t orders_max)
 {
     const struct command_limits limits = {.skus_max = 4,
                                           .sales_max = 2,
@@ -75,13 +81,13 @@ static void begin(uint32_t orders_max)
                                           .leases_max = 1,
                                           .events_max = 128,
                                           .expiries_per_batch_max = 8,
-                                          .idempotency_retention_ms = CLOSES_MS};
+                                          .idempotency_retention_ms = RETENTION_MS};
     const char *const skus[] = {"A", "B", "C"};
     script.count = 0;
     now_ms = 1000;
     trial_begin(&trial);
     succeed("sys", (struct command){.kind = COMMAND_INIT, .init = {.shards = 1, .limits = limits}});
-    succeed("sys", (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {5}});
+    succeed("sys", (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {format}});
     for (size_t i = 0; i < ARRAY_COUNT(skus); i++) {
         succeed(STAFF, (struct command){.kind = COMMAND_SKU_PUT, .sku_put.sku = str_from(skus[i])});
     }
@@ -89,6 +95,11 @@ static void begin(uint32_t orders_max)
                                     .items = {{.sku = STR_LITERAL("A"), .quantity = 1}}};
     succeed(STAFF, (struct command){.kind = COMMAND_SKU_PUT,
                                     .sku_put = {.sku = STR_LITERAL("P"), .parts = parts}});
+}
+
+static void begin(uint32_t orders_max)
+{
+    begin_in_format(5, orders_max);
 }
 
 /* Ends the story. decided: a rule that must have had something to decide. */
@@ -153,13 +164,19 @@ static uint64_t reserve(const char *buyer, struct command_line line)
     return succeed(buyer, order(buyer, line, nothing));
 }
 
+static enum order_status pay(uint64_t id, int64_t amount)
+{
+    const struct command c = {.kind = COMMAND_PAYMENT_REPORT,
+                              .payment = {.order = id, .amount = amount, .currency = "EUR"}};
+    succeed("pay", c);
+    return (enum order_status)trial.reply.order_status;
+}
+
 static uint64_t buy(const char *buyer, struct command_line first, struct command_line second)
 {
     uint64_t id = succeed(buyer, order(buyer, first, second));
-    const struct command c = {
-        .kind = COMMAND_PAYMENT_REPORT,
-        .payment = {.order = id, .amount = trial.reply.amount, .currency = "EUR"}};
-    return succeed("pay", c);
+    assert_int_equal(pay(id, trial.reply.amount), ORDER_PAID);
+    return id;
 }
 
 static void enter(const char *buyer, const char *sale, struct command_line wish)
@@ -397,6 +414,96 @@ static void test_exchange_leaves_the_units_of_a_larger_request(void **state)
     }
 }
 
+/* ---- over time, in format 6 ---- */
+
+static struct command_sale begin_in_format_6(int64_t units_of_a)
+{
+    struct command_sale d = usual_sale("s");
+    begin_in_format(6, 16);
+    d.late_payment = LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
+    deliver("A", units_of_a);
+    return d;
+}
+
+static void test_refunded_money_buys_nothing(void **state)
+{
+    (void)state;
+    for (int refunded = 0; refunded <= 1; refunded++) {
+        struct command_sale d = begin_in_format_6(3);
+        d.offers[A].unit_price = 3000;
+        put(&d);
+        uint64_t id = buy("u:ann", units(1, "A"), nothing);
+        d.offers[A].unit_price = 1000;
+        put(&d);
+        if (refunded) {
+            succeed(STAFF, (struct command){.kind = COMMAND_ORDER_REFUND,
+                                            .order_refund = {.order = id, .amount = 2000}});
+        }
+        exchange("u:ann", id, units(3, "A"), nothing);
+        expect(VALUE_HELD_MONEY,
+               refunded ? RULE(VALUE_HELD_MONEY) | RULE(VALUE_REFUNDED_MONEY) : 0);
+    }
+}
+
+static void test_limits_outlast_the_retention(void **state)
+{
+    (void)state;
+    for (uint32_t orders_max = 1; orders_max <= 2; orders_max++) {
+        struct command_sale d = begin_in_format_6(3);
+        struct order_view gone;
+        d.orders_per_user_max = orders_max;
+        put(&d);
+        uint64_t late = reserve("u:ann", units(1, "A"));
+        wait_ms(TIMEOUT_MS);
+        uint64_t paid = buy("u:ann", units(1, "A"), nothing);
+        wait_ms(CLOSES_MS);
+        wait_ms(RETENTION_MS);
+        assert_false(engine_get_order(trial.engine, paid, &gone));
+        assert_int_equal(pay(late, 1000), ORDER_PAID);
+        expect(LIMITS_OVER_TIME, orders_max == 1 ? RULE(LIMITS_OVER_TIME) : 0);
+    }
+}
+
+static void test_pause_keeps_the_hold(void **state)
+{
+    (void)state;
+    for (int paused = 0; paused <= 1; paused++) {
+        struct command_sale d = begin_in_format_6(2);
+        d.line_hold_ms = HOLD_MS;
+        put(&d);
+        uint64_t id = reserve("u:cy", units(1, "A"));
+        reserve("u:di", units(1, "A"));
+        enter("u:ann", "s", units(2, "A"));
+        enter("u:bob", "s", units(1, "A"));
+        succeed(STAFF, (struct command){.kind = COMMAND_ORDER_CANCEL, .order_cancel.order = id});
+        if (paused) {
+            control(COMMAND_SALE_PAUSE);
+        }
+        wait_ms(HOLD_MS / 2);
+        control(COMMAND_SALE_RESUME);
+        expect(ORDER_HOLD, paused ? RULE(ORDER_HOLD_PAUSED) : 0);
+    }
+}
+
+static void test_next_sale_keeps_its_stock(void **state)
+{
+    (void)state;
+    for (int left_over = 0; left_over <= 1; left_over++) {
+        struct command_sale d = begin_in_format_6(1 + left_over);
+        put(&d);
+        uint64_t late = reserve("u:ann", units(1, "A"));
+        wait_ms(TIMEOUT_MS);
+        buy("u:bob", units(1, "A"), nothing);
+        control(COMMAND_SALE_CLOSE);
+        d = usual_sale("next");
+        d.opens_ms = CLOSES_MS / 2;
+        put(&d);
+        deliver("A", 5);
+        assert_int_equal(pay(late, 1000), ORDER_PAID);
+        expect(ORDER_NEXT_SALE, left_over ? 0 : RULE(ORDER_NEXT_SALE));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +517,10 @@ int main(void)
         cmocka_unit_test(test_nobody_passes_an_entry_that_fits),
         cmocka_unit_test(test_exchange_leaves_the_units_of_the_next_sale),
         cmocka_unit_test(test_exchange_leaves_the_units_of_a_larger_request),
+        cmocka_unit_test(test_refunded_money_buys_nothing),
+        cmocka_unit_test(test_limits_outlast_the_retention),
+        cmocka_unit_test(test_pause_keeps_the_hold),
+        cmocka_unit_test(test_next_sale_keeps_its_stock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,6 +13,7 @@ void entries_add(struct fairness *f, const struct reply *reply)
     if (!entered || (reply->flags & REPLY_EXISTED) != 0) {
         return;
     }
+    f->had_entries = true;
     f->entries = array_grow(f->entries, f->entries_count, sizeof *f->entries);
     f->entries[f->entries_count++] = (struct entry){.id = reply->token,
                                                     .sale = name_copy(command_about(c)),
@@ -43,6 +44,7 @@ static void entry_read(const struct engine *e, struct entry *x, uint64_t arrival
         return;
     }
     x->state = v.state;
+    x->entered_ms = v.entered_ms;
     x->order = v.order;
     if (v.state != ENTRY_WAITING && v.state != ENTRY_ORDERED) {
         return;

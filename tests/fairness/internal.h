@@ -16,6 +16,8 @@
 /* The arguments of "%.*s". */
 #define STR_ARGS(s) (int)(s).len, (s).ptr
 
+#define POOLS_MAX 16
+
 struct name {
     char text[ID_SIZE_MAX + 1];
 };
@@ -23,11 +25,15 @@ struct name {
 /* A copy of an order, which outlasts the command that changes it. */
 struct holding {
     uint64_t id; /* 0: there is no such order */
-    uint64_t replaced_by, paid_with;
+    uint64_t version, replaced_by, paid_with;
     enum order_status status;
-    struct name sale;
+    struct name sale, user;
+    bool rehearsal, exchanges_closed;
+    bool is_forgotten; /* it left memory when nothing kept count of it */
     char currency[CURRENCY_SIZE + 1];
-    int64_t amount, goods, charges, discounts;
+    int64_t pay_by_ms;
+    int64_t amount, refunded, goods, charges, discounts;
+    int64_t waived; /* of the goods, in an exchange */
     uint32_t count;
     struct held_line {
         struct name sku;
@@ -36,13 +42,23 @@ struct holding {
     } lines[ORDER_LINES_MAX];
 };
 
+struct holdings {
+    struct holding *items;
+    size_t count;
+};
+
+/* What counts against the limits of one user in one sale. */
+struct totals {
+    int64_t orders, units;
+};
+
 /* The units that left each pool, less those that came back. */
 struct taken {
-    bool is_unpaid; /* the units are among the reserved ones now */
     uint32_t count;
-    struct {
+    struct taken_item {
         struct str pool;
         int64_t units;
+        int64_t unpaid; /* by so many the pool's unpaid units have grown */
     } items[2 * ORDER_LINES_MAX * SKU_PARTS_MAX];
 };
 
@@ -51,8 +67,9 @@ struct request {
     struct str sale, user, sku;
     uint32_t quantity;
     bool selling; /* the sale is open, is no draft, and has made its draw */
+    bool paused;  /* only a pause keeps it from selling */
     bool drawn;   /* the sale ranks its entries by a draw, and has made it */
-    int64_t hold_ms;
+    int64_t hold_ms, opens_ms, closes_ms;
     uint32_t count;
     struct need {
         struct str pool;
@@ -68,9 +85,23 @@ struct entry {
     struct name sale, user;
     /* As of the last entries_read: */
     enum entry_state state; /* ENTRY_NONE: it is gone */
+    int64_t entered_ms;
     uint64_t order;
     uint64_t rank;          /* the lowest of a sale comes first */
     struct request request; /* if it is waiting or ordered */
+};
+
+struct pool {
+    struct name id;
+    int64_t free, received;
+    int64_t free_before, received_before; /* at the previous observation */
+    uint32_t additions; /* of stock, while order/next-sale was enforced */
+    struct hold {                         /* holds.c */
+        uint64_t entry;                   /* 0: none is known */
+        int64_t units;                    /* 0: it begins when units come back */
+        int64_t length_ms, left_ms, read_ms;
+        bool is_paused, was_paused;
+    } hold;
 };
 
 struct fairness {
@@ -88,18 +119,34 @@ struct fairness {
 
     struct entry *entries; /* in order of arrival */
     size_t entries_count;
+    bool had_entries;
     struct pool_clock *clocks; /* progress.c */
     size_t clocks_count;
     struct order_cost *costs; /* value.c */
     size_t costs_count;
+    struct pool pools[POOLS_MAX];
+    size_t pools_count;
+    struct sale_record *sales; /* leftovers.c */
+    size_t sales_count;
+    struct holdings in_memory, departed; /* ledger.c */
 };
+
+static inline int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
 
 /* ---- fairness.c ---- */
 
 /* Counts a decision, and reports a violation unless `holds`. */
 void require(struct fairness *f, enum fairness_rule rule, bool holds, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-bool is_enforced(const struct fairness *f);
+bool is_enforced(const struct fairness *f, enum fairness_rule rule);
 /* Returns the array with room for one more item. */
 void *array_grow(void *items, size_t count, size_t item_size);
 
@@ -110,13 +157,26 @@ static inline struct str name_str(const struct name *name)
 {
     return str_from(name->text);
 }
+static inline bool names_equal(const struct name *a, const struct name *b)
+{
+    return strcmp(a->text, b->text) == 0;
+}
 const struct offer_view *offer_find(const struct sale_view *sale, struct str sku);
 /* A SKU without parts is its own only part. */
 struct sku_parts parts_read(const struct engine *e, struct str sku);
 int64_t pool_free(const struct engine *e, struct str pool);
 
 void holding_read(const struct engine *e, uint64_t order, struct holding *out);
+/* The same with the units that it was placed for, whatever its status. */
+void holding_read_ordered(const struct engine *e, uint64_t order, struct holding *out);
 const struct held_line *holding_find(const struct holding *h, struct str sku);
+int64_t holding_units(const struct holding *h);
+/* The same, but a kit counts as its parts. */
+int64_t holding_parts(const struct engine *e, const struct holding *h);
+/* The old order line, if the new one has no more of its units. Such an order line stays; every other one is new. */
+const struct held_line *line_staying(const struct holding *before, const struct held_line *line);
+/* -1: the sale does not offer it in the currency of the order. */
+int64_t price_today(const struct engine *e, const struct holding *h, const struct held_line *line);
 
 /* Adds the units that the order holds; sign is 1 or -1. */
 void taken_add(const struct engine *e, struct taken *t, const struct holding *h, int sign);
@@ -144,25 +204,81 @@ void entries_trim(struct fairness *f);
 bool entry_is_active(const struct entry *x);
 bool entry_precedes(const struct entry *a, const struct entry *b);
 
-/* ---- the properties ---- */
+/* ---- pools.c ---- */
 
-/* Call these after entries_read. */
+/* Notes a SKU that was put. */
+void pools_add(struct fairness *f, struct str sku);
+void pools_read(struct fairness *f);
+
+/* ---- ledger.c ---- */
+
+enum ledger_scope {
+    LEDGER_IN_MEMORY,
+    LEDGER_BINDING, /* also the orders that have left memory, unless their count may have been reset */
+    LEDGER_ALL,
+};
+
+/* Whether the order held units, or was paid, at the last update. */
+bool ledger_has(const struct fairness *f, uint64_t order);
+/* The next update reads this order too. */
+void ledger_add(struct fairness *f, uint64_t order);
+void ledger_update(struct fairness *f);
+/* The totals of the user of this order in its sale. */
+struct totals ledger_count(const struct fairness *f, const struct holding *like,
+                           enum ledger_scope scope);
+
+/* ---- leftovers.c ---- */
+
+void leftovers_note_put(struct fairness *f, struct str sale);
+/* An observation calls these three in this order, after pools_read. */
+void leftovers_begin(struct fairness *f);
+void leftovers_note_taken(struct fairness *f, struct str sale, const struct taken *taken);
+void leftovers_end(struct fairness *f, bool staff_changed_stock);
+/* After a buyer's exchange or a late payment. */
+void leftovers_check_taken(struct fairness *f, const struct holding *after,
+                           const struct taken *taken);
+/* Whether no other sale can keep these free units from the order. */
+bool leftovers_promise(const struct fairness *f, const struct holding *wanted, struct str pool,
+                       int64_t units);
+
+/* ---- the properties; call them after an observation ---- */
+
+/* Without room for orders and their events, no turn is given. */
+bool has_room_for_orders(const struct engine *e);
 void progress_check_refusal(struct fairness *f);
 void progress_check_entries(struct fairness *f);
 /* After each command and each turn. taken may be NULL. */
 void progress_note_taken(struct fairness *f, const struct taken *taken);
-/* Every hold may begin again. */
 /* Whether a line hold may have kept units from this entry before these were taken. */
 bool progress_may_delay(const struct fairness *f, const struct entry *x, const struct taken *taken);
+/* Every hold may begin again. */
 void progress_restart(struct fairness *f);
 
 /* after: the order in the reply of a command that has succeeded. */
 void value_check_command(struct fairness *f, const struct holding *after,
                          const struct reply *reply);
 
-/* Call these after entries_read. */
+void money_check_exchange(struct fairness *f, const struct holding *after, int64_t refunded);
+void money_check_gifts(struct fairness *f, const struct holding *after);
+
 void order_check_command(struct fairness *f, const struct taken *taken);
 /* taken: by this turn and the later ones of its batch. */
 void order_check_turn(struct fairness *f, const struct entry *served, const struct taken *taken);
+
+void holds_check(struct fairness *f);
+/* After a batch: notes the entries for which the next units must be kept. */
+void holds_prepare(struct fairness *f);
+void holds_forget(struct fairness *f);
+
+/* before: the order that `after` has taken the place of; NULL: none. */
+void limits_check_order(struct fairness *f, const struct holding *before,
+                        const struct holding *after);
+/* Whether the user would stay within the limits, counting every order that the user ever paid. */
+bool limits_allow(const struct fairness *f, const struct holding *before,
+                  const struct holding *wanted);
+
+/* The order that the command names has become refund_due. */
+void refusals_check_late_payment(struct fairness *f);
+void refusals_check_exchange(struct fairness *f, const struct reply *reply);
 
 #endif

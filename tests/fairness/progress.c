@@ -14,8 +14,9 @@ struct pool_clock {
     uint32_t count;
     struct mark {
         int64_t since_ms;
-        int64_t free;   /* the units that were withheld then, less all that were taken since */
-    } marks[MARKS_MAX]; /* the oldest first */
+        int64_t hold_ms; /* the longest that has kept them */
+        int64_t free;    /* the units that were withheld then, less all that were taken since */
+    } marks[MARKS_MAX];  /* the oldest first */
 };
 
 /* ---- clocks ---- */
@@ -33,22 +34,26 @@ static struct pool_clock *clock_of(struct fairness *f, const struct need *need)
     return &f->clocks[f->clocks_count++];
 }
 
-/* Notes that the free units are withheld now. Returns for how long enough of them for this need, with this allowance, have been. */
-static int64_t clock_withhold(struct fairness *f, const struct need *need, int64_t allowance)
+/* Notes that the free units are withheld now. Returns whether enough of them for this need, with this allowance, have been
+ * for at most one hold. */
+static bool clock_withhold(struct fairness *f, const struct need *need, int64_t allowance,
+                           int64_t hold_ms)
 {
     struct pool_clock *clock = clock_of(f, need);
     int64_t now_ms = engine_time_ms(f->engine);
-    for (const struct mark *m = clock->marks; m < clock->marks + clock->count; m++) {
+    for (struct mark *m = clock->marks; m < clock->marks + clock->count; m++) {
         if (need->units <= m->free + allowance) {
-            return now_ms - m->since_ms;
+            m->hold_ms = larger(m->hold_ms, hold_ms);
+            return now_ms - m->since_ms <= m->hold_ms;
         }
     }
     if (clock->count == MARKS_MAX) {
         clock->count--;
         memmove(clock->marks, clock->marks + 1, clock->count * sizeof *clock->marks);
     }
-    clock->marks[clock->count++] = (struct mark){.since_ms = now_ms, .free = need->free};
-    return 0;
+    clock->marks[clock->count++] =
+        (struct mark){.since_ms = now_ms, .hold_ms = hold_ms, .free = need->free};
+    return true;
 }
 
 /* The stock alone does not show that a unit was taken if another one expired in the same batch. */
@@ -77,7 +82,10 @@ void progress_restart(struct fairness *f)
 
 /* The entries for which the units of one pool may be kept. */
 struct holds {
-    bool any;          /* one waits in a sale with a line hold, and does not fit */
+    bool any; /* one waits in a sale with a line hold, and does not fit */
+    bool
+        is_paused; /* one of those that could be filled waits in a paused sale, whose clock stands still */
+    bool is_opening;   /* or has waited for the opening of its sale, which began a hold */
     int64_t hold_ms;   /* the longest hold of those that could be filled; 0: there is none */
     int64_t allowance; /* the smallest oversell allowance of those */
 };
@@ -87,19 +95,26 @@ static struct holds find_holds(const struct fairness *f, const struct entry *ent
                                const struct taken *taken)
 {
     struct holds holds = {.allowance = INT64_MAX};
+    bool pause_keeps_holds = engine_format(f->engine) >= fairness_rule_format(ORDER_HOLD_PAUSED);
     for (size_t i = 0; i < f->entries_count; i++) {
         const struct entry *x = &f->entries[i];
         const struct request *r = &x->request;
-        if (!entry_is_active(x) || r->hold_ms == 0 || request_need(r, pool) == NULL ||
-            (entry != NULL && entry_precedes(entry, x))) {
+        bool is_paused = x->state == ENTRY_WAITING && r->paused && pause_keeps_holds;
+        if ((!entry_is_active(x) && !is_paused) || r->hold_ms == 0 ||
+            request_need(r, pool) == NULL || (entry != NULL && entry_precedes(entry, x))) {
             continue;
         }
-        if (request_fits(r, taken) && (entry == NULL || entry == x || r->count == 1)) {
+        if (!is_paused && request_fits(r, taken) &&
+            (entry == NULL || entry == x || r->count == 1)) {
             continue; /* a kit that fits may wait for another hold, which is checked for it */
         }
         holds.any = true;
         if (request_is_fillable(r, taken)) {
             int64_t allowance = request_need(r, pool)->allowance;
+            holds.is_opening =
+                holds.is_opening || (x->entered_ms < r->opens_ms &&
+                                     engine_time_ms(f->engine) < r->opens_ms + r->hold_ms);
+            holds.is_paused = holds.is_paused || is_paused;
             holds.hold_ms = r->hold_ms > holds.hold_ms ? r->hold_ms : holds.hold_ms;
             holds.allowance = allowance < holds.allowance ? allowance : holds.allowance;
         }
@@ -132,7 +147,9 @@ static void check_withheld(struct fairness *f, const struct request *r, const st
         held = held || holds.any;
         fillable = fillable || holds.hold_ms > 0;
         int64_t allowance = n->allowance < holds.allowance ? n->allowance : holds.allowance;
-        if (holds.hold_ms > 0 && clock_withhold(f, n, allowance) <= holds.hold_ms) {
+        bool is_young =
+            holds.hold_ms > 0 && !holds.is_paused && clock_withhold(f, n, allowance, holds.hold_ms);
+        if (is_young || holds.is_paused || holds.is_opening) {
             in_time = true;
         }
     }
@@ -148,7 +165,7 @@ static void check_withheld(struct fairness *f, const struct request *r, const st
     }
 }
 
-static bool has_room_for_orders(const struct engine *e)
+bool has_room_for_orders(const struct engine *e)
 {
     struct limit_use uses[LIMITS_COUNT];
     engine_read_limits(e, uses);

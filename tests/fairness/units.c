@@ -37,7 +37,7 @@ int64_t pool_free(const struct engine *e, struct str pool)
 
 /* ---- orders ---- */
 
-void holding_read(const struct engine *e, uint64_t order, struct holding *out)
+static void read_order(const struct engine *e, uint64_t order, bool as_ordered, struct holding *out)
 {
     struct order_view v;
     if (order == 0 || !engine_get_order(e, order, &v)) {
@@ -45,18 +45,28 @@ void holding_read(const struct engine *e, uint64_t order, struct holding *out)
         return;
     }
     *out = (struct holding){.id = v.id,
+                            .version = v.version,
                             .replaced_by = v.replaced_by,
                             .paid_with = v.paid_with,
                             .status = v.status,
                             .sale = name_copy(v.sale),
-                            .amount = v.amount};
+                            .user = name_copy(v.user),
+                            .rehearsal = v.rehearsal,
+                            .exchanges_closed = v.exchanges_closed,
+                            .pay_by_ms = v.pay_by_ms,
+                            .amount = v.amount,
+                            .refunded = v.refunded_amount};
     memcpy(out->currency, v.currency, sizeof out->currency);
     for (uint32_t i = 0; i < v.extras.count; i++) {
         int64_t amount = v.extras.items[i].amount;
         out->charges += amount > 0 ? amount : 0;
         out->discounts += amount < 0 ? -amount : 0;
+        if (v.paid_with != 0 &&
+            str_equal(v.extras.items[i].label, STR_LITERAL(EXTRA_LABEL_WAIVED))) {
+            out->waived = -amount;
+        }
     }
-    bool has_units = v.status == ORDER_PENDING_PAYMENT || v.status == ORDER_PAID;
+    bool has_units = as_ordered || v.status == ORDER_PENDING_PAYMENT || v.status == ORDER_PAID;
     for (const struct line_view *l = v.lines; l < v.lines + v.lines_count; l++) {
         out->goods += l->unit_price * l->quantity;
         if (has_units && l->quantity > l->refunded) {
@@ -65,6 +75,16 @@ void holding_read(const struct engine *e, uint64_t order, struct holding *out)
                                                           .unit_price = l->unit_price};
         }
     }
+}
+
+void holding_read(const struct engine *e, uint64_t order, struct holding *out)
+{
+    read_order(e, order, false, out);
+}
+
+void holding_read_ordered(const struct engine *e, uint64_t order, struct holding *out)
+{
+    read_order(e, order, true, out);
 }
 
 const struct held_line *holding_find(const struct holding *h, struct str sku)
@@ -77,19 +97,63 @@ const struct held_line *holding_find(const struct holding *h, struct str sku)
     return NULL;
 }
 
-/* ---- what was taken ---- */
-
-static void taken_add_units(struct taken *t, struct str pool, int64_t units)
+int64_t holding_units(const struct holding *h)
 {
-    for (uint32_t i = 0; i < t->count; i++) {
-        if (str_equal(t->items[i].pool, pool)) {
-            t->items[i].units += units;
-            return;
+    int64_t units = 0;
+    for (uint32_t i = 0; i < h->count; i++) {
+        units += h->lines[i].units;
+    }
+    return units;
+}
+
+int64_t holding_parts(const struct engine *e, const struct holding *h)
+{
+    int64_t units = 0;
+    for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
+        struct sku_parts parts = parts_read(e, name_str(&l->sku));
+        for (uint32_t i = 0; i < parts.count; i++) {
+            units += l->units * parts.items[i].quantity;
         }
     }
-    CHECK(t->count < ARRAY_COUNT(t->items));
-    t->items[t->count].pool = pool;
-    t->items[t->count++].units = units;
+    return units;
+}
+
+const struct held_line *line_staying(const struct holding *before, const struct held_line *line)
+{
+    const struct held_line *old = holding_find(before, name_str(&line->sku));
+    return old != NULL && line->units <= old->units ? old : NULL;
+}
+
+int64_t price_today(const struct engine *e, const struct holding *h, const struct held_line *line)
+{
+    struct sale_view sale;
+    CHECK(engine_get_sale(e, name_str(&h->sale), &sale));
+    const struct offer_view *offer = offer_find(&sale, name_str(&line->sku));
+    return offer != NULL && strcmp(sale.currency, h->currency) == 0 ? offer->unit_price : -1;
+}
+
+/* ---- what was taken ---- */
+
+static const struct taken_item *taken_find(const struct taken *t, struct str pool)
+{
+    for (uint32_t i = 0; t != NULL && i < t->count; i++) {
+        if (str_equal(t->items[i].pool, pool)) {
+            return &t->items[i];
+        }
+    }
+    return NULL;
+}
+
+static void taken_add_units(struct taken *t, struct str pool, int64_t units, bool unpaid)
+{
+    const struct taken_item *found = taken_find(t, pool);
+    size_t at = found != NULL ? (size_t)(found - t->items) : t->count;
+    if (found == NULL) {
+        CHECK(t->count < ARRAY_COUNT(t->items));
+        t->items[t->count++] = (struct taken_item){.pool = pool};
+    }
+    t->items[at].units += units;
+    t->items[at].unpaid += unpaid ? units : 0;
 }
 
 void taken_add(const struct engine *e, struct taken *t, const struct holding *h, int sign)
@@ -97,19 +161,16 @@ void taken_add(const struct engine *e, struct taken *t, const struct holding *h,
     for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
         struct sku_parts parts = parts_read(e, name_str(&l->sku));
         for (uint32_t i = 0; i < parts.count; i++) {
-            taken_add_units(t, parts.items[i].sku, sign * l->units * parts.items[i].quantity);
+            taken_add_units(t, parts.items[i].sku, sign * l->units * parts.items[i].quantity,
+                            h->status == ORDER_PENDING_PAYMENT);
         }
     }
 }
 
 int64_t taken_from(const struct taken *t, struct str pool)
 {
-    for (uint32_t i = 0; t != NULL && i < t->count; i++) {
-        if (str_equal(t->items[i].pool, pool)) {
-            return t->items[i].units;
-        }
-    }
-    return 0;
+    const struct taken_item *item = taken_find(t, pool);
+    return item != NULL ? item->units : 0;
 }
 
 /* ---- requests ---- */
@@ -124,13 +185,17 @@ bool request_read(const struct engine *e, const struct sale_view *sale, struct s
     struct sku_parts parts = parts_read(e, wish.sku);
     bool draws = sale->allocation == ALLOCATION_DRAW;
     bool drawn = draws && sale->draw_stage == DRAW_DONE;
+    bool is_ready = !sale->draft && draws == drawn && engine_time_ms(e) >= sale->opens_ms;
     *out = (struct request){.sale = sale->id,
                             .user = user,
                             .sku = offer->sku,
                             .quantity = wish.quantity,
-                            .selling = sale->phase == SALE_OPEN && !sale->draft && draws == drawn,
+                            .selling = sale->phase == SALE_OPEN && is_ready,
+                            .paused = sale->phase == SALE_PAUSED && is_ready,
                             .drawn = drawn,
                             .hold_ms = (int64_t)sale->line_hold_ms,
+                            .opens_ms = sale->opens_ms,
+                            .closes_ms = sale->closes_ms,
                             .count = parts.count};
     for (uint32_t i = 0; i < parts.count; i++) {
         struct sku_view pool;
@@ -169,7 +234,9 @@ static bool is_covered(const struct request *r, const struct taken *taken, bool 
 {
     for (const struct need *n = r->needs; n < r->needs + r->count; n++) {
         int64_t units = n->free + n->allowance + taken_from(taken, n->pool);
-        if (n->units > units + (with_unpaid ? n->unpaid : 0)) {
+        const struct taken_item *item = taken_find(taken, n->pool);
+        int64_t unpaid = n->unpaid - (item != NULL ? item->unpaid : 0);
+        if (n->units > units + (with_unpaid ? unpaid : 0)) {
             return false;
         }
     }
@@ -183,5 +250,5 @@ bool request_fits(const struct request *r, const struct taken *taken)
 
 bool request_is_fillable(const struct request *r, const struct taken *taken)
 {
-    return is_covered(r, taken != NULL && taken->is_unpaid ? NULL : taken, true);
+    return is_covered(r, taken, true);
 }

@@ -26,23 +26,6 @@ static int64_t price_of(const struct holding *h)
     return price;
 }
 
-/* The old order line, if the new one has no more of its units. Such an order line stays; every other one is new. */
-static const struct held_line *stays(const struct holding *before, const struct held_line *line)
-{
-    const struct held_line *old = holding_find(before, name_str(&line->sku));
-    return old != NULL && line->units <= old->units ? old : NULL;
-}
-
-/* -1: the sale does not offer it in the currency of the order. */
-static int64_t price_today(const struct fairness *f, const struct holding *h,
-                           const struct held_line *line)
-{
-    struct sale_view sale;
-    CHECK(engine_get_sale(f->engine, name_str(&h->sale), &sale));
-    const struct offer_view *offer = offer_find(&sale, name_str(&line->sku));
-    return offer != NULL && strcmp(sale.currency, h->currency) == 0 ? offer->unit_price : -1;
-}
-
 /* ---- what units cost ---- */
 
 /* h is paid, and has or had units of this SKU. */
@@ -79,20 +62,20 @@ static void record_costs(struct fairness *f, const struct holding *after, int64_
     }
     for (uint32_t i = 0; i < after->count; i++) {
         const struct held_line *line = &after->lines[i];
-        const struct held_line *old = stays(before, line);
+        const struct held_line *old = line_staying(before, line);
         c.lines[i].sku = line->sku;
         if (old != NULL) {
             c.lines[i].cost = unit_cost(f, before, old);
             rest -= c.lines[i].cost * (double)line->units;
         } else {
-            today += (double)(price_today(f, after, line) * line->units);
+            today += (double)(price_today(f->engine, after, line) * line->units);
         }
     }
     rest = rest > 0 ? rest : 0;
     for (uint32_t i = 0; i < after->count; i++) {
         const struct held_line *line = &after->lines[i];
-        if (stays(before, line) == NULL) {
-            c.lines[i].cost = today > 0 ? rest * (double)price_today(f, after, line) / today
+        if (line_staying(before, line) == NULL) {
+            c.lines[i].cost = today > 0 ? rest * (double)price_today(f->engine, after, line) / today
                                         : rest / (double)line->units;
         }
     }
@@ -105,9 +88,10 @@ static void record_costs(struct fairness *f, const struct holding *after, int64_
 static void check_prices(struct fairness *f, const struct holding *after)
 {
     for (const struct held_line *l = after->lines; l < after->lines + after->count; l++) {
-        const struct held_line *old = stays(&f->before, l);
+        const struct held_line *old = line_staying(&f->before, l);
         bool as_before = old != NULL && l->unit_price == old->unit_price;
-        require(f, VALUE_UNPAID_ORDER, as_before || l->unit_price == price_today(f, after, l),
+        require(f, VALUE_UNPAID_ORDER,
+                as_before || l->unit_price == price_today(f->engine, after, l),
                 "%s is ordered at %" PRId64 ", which is neither its price nor was", l->sku.text,
                 l->unit_price);
     }
@@ -131,7 +115,7 @@ static void check_extras(struct fairness *f, const struct holding *after)
 static void check_staying_prices(struct fairness *f, const struct holding *after)
 {
     for (const struct held_line *l = after->lines; l < after->lines + after->count; l++) {
-        const struct held_line *old = stays(&f->before, l);
+        const struct held_line *old = line_staying(&f->before, l);
         if (old != NULL) {
             require(f, VALUE_REPRICED, l->unit_price == old->unit_price,
                     "%s stays in an exchange, and its price changes from %" PRId64 " to %" PRId64,
@@ -140,34 +124,21 @@ static void check_staying_prices(struct fairness *f, const struct holding *after
     }
 }
 
-/* A kit counts as its parts. */
-static int64_t stock_units(const struct fairness *f, const struct holding *h)
-{
-    int64_t units = 0;
-    for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
-        struct sku_parts parts = parts_read(f->engine, name_str(&l->sku));
-        for (uint32_t i = 0; i < parts.count; i++) {
-            units += l->units * parts.items[i].quantity;
-        }
-    }
-    return units;
-}
-
 static void check_more_units(struct fairness *f, const struct holding *after)
 {
-    int64_t units_before = stock_units(f, &f->before);
-    int64_t units_after = stock_units(f, after);
+    int64_t units_before = holding_parts(f->engine, &f->before);
+    int64_t units_after = holding_parts(f->engine, after);
     int64_t paid = price_of(&f->before);
     int64_t today = 0;
     if (units_after <= units_before) {
         return;
     }
     for (const struct held_line *l = after->lines; l < after->lines + after->count; l++) {
-        const struct held_line *old = stays(&f->before, l);
+        const struct held_line *old = line_staying(&f->before, l);
         if (old != NULL) {
             paid -= old->unit_price * l->units;
         } else {
-            today += price_today(f, after, l) * l->units;
+            today += price_today(f->engine, after, l) * l->units;
         }
     }
     require(f, VALUE_MORE_UNITS, today <= paid,
@@ -188,7 +159,7 @@ static void check_paid_exchange(struct fairness *f, const struct holding *after,
                 " and a refund of %" PRId64,
                 price_of(&f->before), price_of(after), refunded);
     }
-    if (is_enforced(f)) {
+    if (is_enforced(f, VALUE_REFUND)) {
         record_costs(f, after, refunded);
     }
 }
@@ -245,6 +216,7 @@ void value_check_command(struct fairness *f, const struct holding *after, const 
     }
     if (after->paid_with != 0) {
         check_paid_exchange(f, after, reply->refunded_amount);
+        money_check_exchange(f, after, reply->refunded_amount);
         return;
     }
     check_prices(f, after);

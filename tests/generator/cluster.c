@@ -12,6 +12,14 @@ void make_init(struct generator *g, struct command *c)
     engine_get_limits(g->engine, &c->init.limits);
 }
 
+uint32_t generator_format_of_seed(uint64_t seed)
+{
+    if (seed % 3 == 0) {
+        return 5;
+    }
+    return seed % 6 == 1 ? 6 : FORMAT_NEWEST;
+}
+
 void make_format_raise(struct generator *g, struct command *c)
 {
     c->format_raise.format = FORMAT_NEWEST - below(g, FORMAT_NEWEST - FORMAT_INITIAL);

@@ -29,6 +29,11 @@ bool find_sale(struct generator *g, bool (*accepts)(const struct sale_view *),
     return false;
 }
 
+bool is_not_closed(const struct sale_view *sale)
+{
+    return sale->phase != SALE_CLOSED;
+}
+
 static bool is_open(const struct sale_view *sale)
 {
     return sale->phase == SALE_OPEN;

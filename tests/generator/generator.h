@@ -87,6 +87,9 @@ bool generator_one_in(struct generator *g, uint32_t n);
 /* Mostly from low to usual. In a hostile population it is sometimes high, or just below it. */
 int64_t generator_number(struct generator *g, int64_t low, int64_t usual, int64_t high);
 
+/* The format that a run should end in: mostly the newest, else 5 or 6, which have other rules for the same features. */
+uint32_t generator_format_of_seed(uint64_t seed);
+
 /* Chooses a kind or a story by weight, and makes its commands. Returns how many there are, at least one. weights has
  * GENERATOR_WEIGHTS entries; NULL is the default mix, which has everything. A hostile command may not encode. */
 uint32_t generator_step(struct generator *g, const uint8_t *weights,

@@ -20,8 +20,12 @@ enum greedy_feature {
     GREEDY_STAFF_EXCHANGES = 1 << 7, /* and hand-overs */
     GREEDY_WAIVERS = 1 << 8,         /* of the difference in a staff member's exchange */
     GREEDY_EXTRAS = 1 << 9,          /* charges and discounts */
+    GREEDY_AMOUNT_REFUNDS = 1 << 10, /* of money without units */
+    GREEDY_PAUSES = 1 << 11,
+    GREEDY_DROPS = 1 << 12,     /* short sales, one after the other, with tighter limits per user */
+    GREEDY_RETENTION = 1 << 13, /* commands about orders that have left memory */
 };
-#define GREEDY_FEATURES 10
+#define GREEDY_FEATURES 14
 #define GREEDY_ALL      ((1u << GREEDY_FEATURES) - 1)
 
 /* As generator_step. features is a set of enum greedy_feature. */

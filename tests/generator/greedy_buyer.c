@@ -12,11 +12,6 @@ static void begin_as_user(struct generator *g, enum command_kind kind, struct st
     c->key = new_key(g);
 }
 
-static bool is_not_closed(const struct sale_view *sale)
-{
-    return sale->phase != SALE_CLOSED;
-}
-
 /* Mostly a few units; else all that are free, one more, or one more than unpaid orders could add. */
 static struct command_line some_wish(struct generator *g, const struct sale_view *sale)
 {
@@ -68,7 +63,7 @@ static uint32_t cancel(struct generator *g, uint32_t features, struct command *o
 {
     struct order_view o;
     (void)features;
-    if (!find_order(g, one_in(g, 8) ? PAID : UNPAID, false, NULL, &o)) {
+    if (!find_order(g, one_in(g, 4) ? PAID : UNPAID, false, NULL, &o)) {
         return 0;
     }
     begin_as_user(g, COMMAND_ORDER_CANCEL, o.user, out);
@@ -98,7 +93,7 @@ static uint32_t replace(struct generator *g, uint32_t features, struct command *
 
 /* ---- exchanges ---- */
 
-static int64_t price_today(const struct sale_view *sale, const struct line_view *line)
+int64_t offer_price(const struct sale_view *sale, const struct line_view *line)
 {
     for (uint32_t i = 0; i < sale->offers_count; i++) {
         if (str_equal(sale->offers[i].sku, line->sku)) {
@@ -124,7 +119,7 @@ uint8_t bargain_lines(struct generator *g, const struct order_view *o, struct co
         if (kept > 0) {
             lines[count++] = (struct command_line){.sku = l->sku, .quantity = kept};
         }
-        worth += (held - kept) * (today ? price_today(&sale, l) : l->unit_price);
+        worth += (held - kept) * (today ? offer_price(&sale, l) : l->unit_price);
     }
     if (count > 0 && one_in(g, 8)) {
         return count;
@@ -148,11 +143,18 @@ bool holds_units(const struct order_view *o)
     return o->replaced_by == 0;
 }
 
+bool find_greedy_order(struct generator *g, uint32_t features, uint32_t statuses,
+                       struct order_view *out)
+{
+    bool archived = (features & GREEDY_RETENTION) != 0 && statuses != UNPAID && one_in(g, 2);
+    return (archived && find_order(g, statuses, true, holds_units, out)) ||
+           find_order(g, statuses, false, holds_units, out);
+}
+
 static uint32_t exchange(struct generator *g, uint32_t features, struct command *out)
 {
     struct order_view o;
-    (void)features;
-    if (!find_order(g, one_in(g, 5) ? UNPAID : PAID, false, holds_units, &o)) {
+    if (!find_greedy_order(g, features, one_in(g, 5) ? UNPAID : PAID, &o)) {
         return 0;
     }
     begin_as_user(g, COMMAND_ORDER_EXCHANGE, o.user, out);
@@ -194,9 +196,67 @@ static uint32_t enter(struct generator *g, uint32_t features, struct command *ou
     return 1;
 }
 
+static bool keeps_units(const struct sale_view *sale)
+{
+    return sale->phase == SALE_OPEN && sale->line_hold_ms > 0;
+}
+
+/* One buyer orders the rest of an offer. Another waits for several units, and a third for one. */
+static uint32_t rush(struct generator *g, uint32_t features, struct command *out)
+{
+    struct sale_view sale;
+    uint32_t count = 0;
+    (void)features;
+    if (!find_sale(g, keeps_units, &sale)) {
+        return 0;
+    }
+    const struct offer_view *offer = &sale.offers[below(g, sale.offers_count)];
+    if (offer->reserved < 1 || offer->available > QUANTITY_MAX) {
+        return 0;
+    }
+    const int64_t quantities[] = {offer->available, 2 + below(g, 2), 1};
+    for (size_t i = 0; i < ARRAY_COUNT(quantities); i++) {
+        if (quantities[i] > 0) {
+            struct command *c = &out[count++];
+            struct str user = some_user(g);
+            begin_as_user(g, COMMAND_ORDER_PLACE, user, c);
+            c->order_place.sale = sale.id;
+            c->order_place.user = user;
+            c->order_place.or_line = true;
+            c->order_place.lines_count = 1;
+            c->order_place.lines[0].sku = keep(g, offer->sku);
+            c->order_place.lines[0].quantity = (uint32_t)quantities[i];
+        }
+    }
+    return count;
+}
+
 static bool has_entries(const struct sale_view *sale)
 {
     return sale->waiting > 0;
+}
+
+/* A buyer gives back one unit of a sold-out offer that the first entry wants several of. */
+static uint32_t trickle(struct generator *g, uint32_t features, struct command *out)
+{
+    struct sale_view sale;
+    struct entry_view first;
+    struct order_view o;
+    struct sku_view sku;
+    uint64_t cursor = 0;
+    (void)features;
+    if (!find_sale(g, has_entries, &sale) ||
+        engine_list_entries(g->engine, sale.id, &cursor, &first, 1) == 0 || first.quantity == 1 ||
+        !engine_get_sku(g->engine, first.sku, &sku) || sku.available > 0 ||
+        !find_order(g, UNPAID, false, NULL, &o)) {
+        return 0;
+    }
+    begin_as_user(g, COMMAND_ORDER_CANCEL, o.user, out);
+    out->order_cancel.order = o.id;
+    out->order_cancel.user = o.user;
+    out->order_cancel.lines_count = 1;
+    out->order_cancel.lines[0] = (struct command_line){.sku = keep(g, first.sku), .quantity = 1};
+    return 1;
 }
 
 /* The buyer often enters again, or an accomplice does. */
@@ -244,13 +304,19 @@ uint32_t generator_greedy_step(struct generator *g, uint32_t features,
         {.weight = 14, .make = exchange, .needs = GREEDY_BUYER_EXCHANGES},
         {.weight = 2, .make = ask_for_eligibility},
         {.weight = 12, .make = enter, .needs = GREEDY_LINES},
+        {.weight = 8, .make = rush, .needs = GREEDY_LINES | GREEDY_HOLDS},
+        {.weight = 16, .make = trickle, .needs = GREEDY_LINES | GREEDY_HOLDS},
         {.weight = 6, .make = leave, .needs = GREEDY_LINES},
-        {.weight = 40, .make = make_staff_move},
+        {.weight = 50, .make = make_staff_move},
     };
     CHECK(g->prng != NULL); /* after its end, a script would choose the same move for ever */
     uint32_t count = 0;
     while (count == 0) {
         count = make_greedy_move(g, features, moves, ARRAY_COUNT(moves), out);
     }
-    return count;
+    if (count > 1 || command_order(out) == 0) {
+        return count;
+    }
+    const struct command c = *out;
+    return add_with_recalls(g, &c, out);
 }

@@ -29,7 +29,7 @@ static uint32_t some_allowance(struct generator *g, uint32_t features)
 static uint64_t some_hold(struct generator *g, uint32_t features)
 {
     bool holds = (features & GREEDY_HOLDS) != 0 && !one_in(g, 6);
-    return holds ? 1 + below(g, g->population.timeout_ms / 2) : 0;
+    return holds ? 1 + below(g, g->population.timeout_ms) : 0;
 }
 
 /* Adds nothing if it chooses a SKU that does not exist or is on offer. */
@@ -66,19 +66,24 @@ static uint32_t create_sale(struct generator *g, uint32_t features, struct comma
 {
     const struct generator_population *p = &g->population;
     struct command_sale *d = &out->sale_put;
+    struct sale_view running;
+    bool drops = (features & GREEDY_DROPS) != 0;
     begin_as_staff(g, COMMAND_SALE_PUT, out);
     d->id = some_of(g, p->sales);
-    if (engine_has_sale(g->engine, d->id)) {
+    if (engine_has_sale(g->engine, d->id) ||
+        (drops && find_sale(g, is_not_closed, &running) && !one_in(g, 8))) {
         return 0;
     }
+    uint32_t sale_ms = drops && !one_in(g, 4) ? p->sale_ms / 6 : p->sale_ms;
     memcpy(d->currency, "EUR", sizeof d->currency);
-    d->opens_ms = g->now_ms + (one_in(g, 2) ? below(g, p->sale_ms / 2) : 0);
-    d->closes_ms = d->opens_ms + p->timeout_ms + 1 + below(g, p->sale_ms);
+    d->opens_ms = g->now_ms + (one_in(g, 2) ? below(g, sale_ms / 2) : 0);
+    d->closes_ms = d->opens_ms + p->timeout_ms + 1 + below(g, sale_ms);
     d->buyer_exchange_until = d->closes_ms + p->sale_ms;
     d->payment_timeout_ms = p->timeout_ms / 2 + below(g, p->timeout_ms);
-    d->late_payment = (uint8_t)below(g, 2);
+    d->late_payment = one_in(g, 4) ? LATE_PAYMENT_REFUND : LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
     d->eligibility_required = one_in(g, 8);
-    d->orders_per_user_max = one_in(g, 4) ? 1 + below(g, 2) : 20;
+    d->orders_per_user_max = one_in(g, drops ? 2 : 4) ? 1 + below(g, 2) : 20;
+    d->units_per_user_max = one_in(g, drops ? 3 : 8) ? 2 + below(g, 4) : 0;
     d->line_hold_ms = some_hold(g, features);
     if ((features & GREEDY_LINES) != 0) {
         set_allocation(g, d);
@@ -172,12 +177,19 @@ static uint32_t change_terms(struct generator *g, uint32_t features, struct comm
     return 1;
 }
 
+static void make_control(struct generator *g, enum command_kind kind, struct str sale,
+                         struct command *c)
+{
+    begin_as_staff(g, kind, c);
+    c->sale_control.sale = sale;
+    c->sale_control.expected_version = COMMAND_VERSION_ANY;
+}
+
 /* Mostly what lets the sale go on. */
 static uint32_t control_sale(struct generator *g, uint32_t features, struct command *out)
 {
     struct sale_view v;
     enum command_kind kind = COMMAND_SALE_RESUME;
-    (void)features;
     if (!find_sale(g, NULL, &v) || v.phase == SALE_CLOSED) {
         return 0;
     }
@@ -188,14 +200,47 @@ static uint32_t control_sale(struct generator *g, uint32_t features, struct comm
         return 1;
     }
     if (v.phase != SALE_PAUSED) {
-        if (!one_in(g, 8)) {
+        bool pauses = (features & GREEDY_PAUSES) != 0 && one_in(g, 10);
+        if (!pauses && !one_in(g, 32)) {
             return 0;
         }
-        kind = one_in(g, 4) ? COMMAND_SALE_CLOSE : COMMAND_SALE_PAUSE;
+        kind = pauses ? COMMAND_SALE_PAUSE : COMMAND_SALE_CLOSE;
     }
-    begin_as_staff(g, kind, out);
-    out->sale_control.sale = v.id;
-    out->sale_control.expected_version = COMMAND_VERSION_ANY;
+    make_control(g, kind, v.id, out);
+    return 1;
+}
+
+/* Entries wait although units are free, so a hold probably keeps them. */
+static bool seems_to_keep_units(const struct sale_view *sale)
+{
+    if (sale->phase != SALE_OPEN || sale->line_hold_ms == 0 || sale->waiting == 0) {
+        return false;
+    }
+    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
+        if (o->available > 0 && o->reserved > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_paused_with_entries(const struct sale_view *sale)
+{
+    return sale->phase == SALE_PAUSED && sale->waiting > 0;
+}
+
+/* Staff pause a sale during a hold, and resume it soon. */
+static uint32_t interrupt_hold(struct generator *g, uint32_t features, struct command *out)
+{
+    struct sale_view v;
+    (void)features;
+    if (find_sale(g, is_paused_with_entries, &v)) {
+        make_control(g, COMMAND_SALE_RESUME, v.id, out);
+    } else if (find_sale(g, seems_to_keep_units, &v)) {
+        make_control(g, COMMAND_SALE_PAUSE, v.id, out);
+    } else {
+        return 0;
+    }
     return 1;
 }
 
@@ -220,12 +265,14 @@ static uint32_t change_stock(struct generator *g, uint32_t features, struct comm
 static uint32_t pay(struct generator *g, uint32_t features, struct command *out)
 {
     struct order_view o;
-    (void)features;
-    if (!find_order(g, one_in(g, 8) ? EXPIRED : UNPAID, false, NULL, &o)) {
+    if (!find_greedy_order(g, features, one_in(g, 4) ? EXPIRED : UNPAID, &o)) {
         return 0;
     }
     *out = (struct command){.kind = COMMAND_PAYMENT_REPORT, .scope = STR_LITERAL("pay")};
     pay_order(g, &o, out);
+    if (o.status == ORDER_EXPIRED && one_in(g, 8)) {
+        out->payment.paid_ms = o.pay_by_ms - 1;
+    }
     return 1;
 }
 
@@ -253,8 +300,7 @@ static uint32_t set_extras(struct generator *g, uint32_t features, struct comman
 static uint32_t refund_unit(struct generator *g, uint32_t features, struct command *out)
 {
     struct order_view o;
-    (void)features;
-    if (!find_order(g, PAID, false, holds_units, &o)) {
+    if (!find_greedy_order(g, features, PAID, &o)) {
         return 0;
     }
     begin_as_staff(g, COMMAND_ORDER_REFUND, out);
@@ -266,10 +312,48 @@ static uint32_t refund_unit(struct generator *g, uint32_t features, struct comma
     return 1;
 }
 
+/* Staff refund a price cut, or else some money as goodwill. */
+static uint32_t refund_amount(struct generator *g, uint32_t features, struct command *out)
+{
+    struct order_view o;
+    struct sale_view sale;
+    int64_t cut = 0;
+    if (!find_greedy_order(g, features, PAID, &o) || !engine_get_sale(g->engine, o.sale, &sale)) {
+        return 0;
+    }
+    for (const struct line_view *l = o.lines; l < o.lines + o.lines_count; l++) {
+        cut += (l->unit_price - offer_price(&sale, l)) * (l->quantity - l->refunded);
+    }
+    begin_as_staff(g, COMMAND_ORDER_REFUND, out);
+    out->order_refund.order = o.paid_with != 0 ? o.paid_with : o.id;
+    out->order_refund.amount = cut > 0 ? cut : 100 * (1 + (int64_t)below(g, 9));
+    return 1;
+}
+
+static bool is_free(const struct order_view *o)
+{
+    return o->amount == 0 && o->paid_with == 0;
+}
+
+/* The shop begins to ship a gift. */
+static uint32_t close_gift(struct generator *g, uint32_t features, struct command *out)
+{
+    struct order_view o;
+    (void)features;
+    if (g->format < 6 || !find_order(g, PAID, false, is_free, &o) || o.exchanges_closed) {
+        return 0;
+    }
+    begin_as_staff(g, COMMAND_ORDER_DESCRIBE, out);
+    out->order_describe.order = o.id;
+    out->order_describe.sets_exchanges = true;
+    out->order_describe.exchanges_closed = true;
+    return 1;
+}
+
 static uint32_t exchange_for_buyer(struct generator *g, uint32_t features, struct command *out)
 {
     struct order_view o;
-    if (!find_order(g, one_in(g, 5) ? UNPAID : PAID, false, holds_units, &o)) {
+    if (!find_greedy_order(g, features, one_in(g, 5) ? UNPAID : PAID, &o)) {
         return 0;
     }
     begin_as_staff(g, COMMAND_ORDER_EXCHANGE, out);
@@ -288,11 +372,14 @@ uint32_t make_staff_move(struct generator *g, uint32_t features, struct command 
         {.weight = 5, .make = change_prices, .needs = GREEDY_PRICE_CHANGES},
         {.weight = 2, .make = change_offers, .needs = GREEDY_OFFER_CHANGES},
         {.weight = 1, .make = change_terms},
-        {.weight = 8, .make = control_sale},
+        {.weight = 12, .make = control_sale},
+        {.weight = 16, .make = interrupt_hold, .needs = GREEDY_PAUSES},
         {.weight = 4, .make = change_stock},
-        {.weight = 12, .make = pay},
+        {.weight = 14, .make = pay},
         {.weight = 4, .make = set_extras, .needs = GREEDY_EXTRAS},
         {.weight = 6, .make = refund_unit},
+        {.weight = 4, .make = refund_amount, .needs = GREEDY_AMOUNT_REFUNDS},
+        {.weight = 2, .make = close_gift},
         {.weight = 6, .make = exchange_for_buyer, .needs = GREEDY_STAFF_EXCHANGES},
     };
     return make_greedy_move(g, features, moves, ARRAY_COUNT(moves), out);

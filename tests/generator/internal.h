@@ -78,11 +78,18 @@ bool find_order(struct generator *g, uint32_t statuses, bool archived,
                 bool (*accepts)(const struct order_view *), struct order_view *out);
 bool find_return(struct generator *g, struct return_view *out);
 bool read_order(struct generator *g, uint64_t id, struct order_view *out);
+bool is_not_closed(const struct sale_view *sale);
 bool was_exchanged(const struct order_view *o);
 /* An order that preferably has one of these statuses. One that does not exist has ORDER_NONE and no order lines. */
 struct order_view some_order(struct generator *g, uint32_t statuses);
 uint64_t unknown_order(struct generator *g);
 struct str some_payment(struct generator *g);
+
+/* ---- steps.c ---- */
+
+/* Writes the command. If its order has left memory, the recalls of that order and of its partner in an exchange mostly precede
+ * it. Returns how many commands there are. */
+uint32_t add_with_recalls(struct generator *g, const struct command *c, struct command *out);
 
 /* ---- commands.c ---- */
 
@@ -157,6 +164,11 @@ uint32_t make_staff_move(struct generator *g, uint32_t features, struct command 
 
 /* greedy_buyer.c */
 bool holds_units(const struct order_view *o);
+/* As find_order. With GREEDY_RETENTION it often chooses an order that has left memory. */
+bool find_greedy_order(struct generator *g, uint32_t features, uint32_t statuses,
+                       struct order_view *out);
+/* The order line's own price if the sale does not offer it. */
+int64_t offer_price(const struct sale_view *sale, const struct line_view *line);
 /* Order lines to exchange the order for. Returns how many there are. */
 uint8_t bargain_lines(struct generator *g, const struct order_view *o, struct command_line *lines);
 

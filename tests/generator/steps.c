@@ -127,11 +127,6 @@ static const struct {
 
 /* ---- single commands ---- */
 
-static bool is_not_closed(const struct sale_view *sale)
-{
-    return sale->phase != SALE_CLOSED;
-}
-
 /* Replaces a kind that the format or the state makes pointless. */
 static enum command_kind suitable_kind(struct generator *g, enum command_kind kind)
 {
@@ -161,27 +156,24 @@ static enum command_kind suitable_kind(struct generator *g, enum command_kind ki
     return kind;
 }
 
-/* Makes a command. If its order has left memory, the recalls of that order and of its partner in an exchange mostly precede it. */
-static uint32_t make_with_recalls(struct generator *g, enum command_kind kind, struct command *out)
+uint32_t add_with_recalls(struct generator *g, const struct command *c, struct command *out)
 {
-    struct command c;
     struct order_view o;
     uint32_t count = 0;
-    generator_command(g, kind, &c);
     if (g->format >= 2 && engine_has_database(g->engine) && !one_in(g, 3) &&
-        read_order(g, command_order(&c), &o)) {
+        read_order(g, command_order(c), &o)) {
         const uint64_t pair[] = {o.id, o.paid_with != 0 ? o.paid_with : o.replaced_by};
         for (size_t i = 0; i < ARRAY_COUNT(pair); i++) {
             if (!one_in(g, 8) && generator_recall(g, pair[i], &out[count])) {
                 count++;
             }
         }
-        bool takes_units = kind == COMMAND_ORDER_EXCHANGE || o.status == ORDER_EXPIRED;
-        if (count > 0 && takes_units && generator_recall_user(g, o.id, &c, &out[count])) {
+        bool takes_units = c->kind == COMMAND_ORDER_EXCHANGE || o.status == ORDER_EXPIRED;
+        if (count > 0 && takes_units && generator_recall_user(g, o.id, c, &out[count])) {
             count++;
         }
     }
-    out[count++] = c;
+    out[count++] = *c;
     return count;
 }
 
@@ -222,7 +214,9 @@ uint32_t generator_step(struct generator *g, const uint8_t *weights,
         if (choice > COMMAND_KIND_MAX) {
             count = stories[choice].tell(g, out);
         } else {
-            count = make_with_recalls(g, suitable_kind(g, (enum command_kind)choice), out);
+            struct command c;
+            generator_command(g, suitable_kind(g, (enum command_kind)choice), &c);
+            count = add_with_recalls(g, &c, out);
         }
     }
     return count;

@@ -3,7 +3,7 @@
  *     fairness-search [--seed N] [--count N] [--format N] [--features MASK] [--show RULE] [--mixed 1]
  *
  * Each seed uses a random subset of the generator's features, or those of --features. The run fails, and prints a shrunk script,
- * if a violation is none of the format's known faults. From 2,000 seeds on, it also fails unless it finds each of these that is not rare.
+ * if a violation is none of the format's known faults. From 1,200 seeds on, it also fails unless it finds each of these that is not rare.
  * --show prints the shrunk script of every violation of one rule. --mixed adds the generator's default mix and tiny limits, which
  * can use any feature. */
 #include <inttypes.h>
@@ -15,9 +15,9 @@
 #include "tests/fairness/search/run.h"
 #include "tests/unit/rounds.h"
 
-#define COUNT_COMPLETE 2000 /* seeds */
+#define COUNT_COMPLETE 1200 /* seeds */
 
-/* How the formats before FAIRNESS_FORMAT break the rules. */
+/* How a format breaks the rules of the next one. */
 static const struct fault {
     const char *what;
     uint32_t needs;          /* a set of enum greedy_feature */
@@ -57,7 +57,48 @@ static const struct fault {
     {.what = "a waived difference is spread over the order lines that stay",
      .needs = GREEDY_STAFF_EXCHANGES | GREEDY_WAIVERS,
      .rule = VALUE_REFUND},
+    {.what = "a late payment exceeds the limits per user", .rule = LIMITS_EXCEEDED},
+    {.what = "a late payment takes kept units",
+     .needs = GREEDY_LINES | GREEDY_HOLDS,
+     .rule = ORDER_HOLD,
+     .rare = true},
+    {.what = "an order line that is off offer spoils a swap beside it",
+     .needs = GREEDY_OFFER_CHANGES,
+     .rule = VALUE_SWAP,
+     .rare = true},
+
+    {.what = "refunded money buys more units",
+     .needs = GREEDY_BUYER_EXCHANGES | GREEDY_AMOUNT_REFUNDS,
+     .rule = VALUE_HELD_MONEY},
+    {.what = "a discount buys more units",
+     .needs = GREEDY_BUYER_EXCHANGES | GREEDY_EXTRAS,
+     .rule = VALUE_HELD_MONEY},
+    {.what = "a refunded price cut buys a dearer unit",
+     .needs = GREEDY_BUYER_EXCHANGES | GREEDY_AMOUNT_REFUNDS | GREEDY_PRICE_CHANGES,
+     .rule = VALUE_REFUNDED_MONEY},
+    {.what = "a staff member's exchange refunds a price cut again",
+     .needs = GREEDY_STAFF_EXCHANGES | GREEDY_AMOUNT_REFUNDS | GREEDY_PRICE_CHANGES,
+     .rule = VALUE_REFUNDED_MONEY},
+    {.what = "orders that have left memory do not count",
+     .needs = GREEDY_RETENTION,
+     .rule = LIMITS_OVER_TIME},
+    {.what = "a pause ends a hold",
+     .needs = GREEDY_LINES | GREEDY_HOLDS | GREEDY_PAUSES,
+     .rule = ORDER_HOLD_PAUSED},
+    {.what = "buyers of a closed sale take the stock of the next", .rule = ORDER_NEXT_SALE},
+    {.what = "an exchange adds gifts in a closed sale",
+     .needs = GREEDY_BUYER_EXCHANGES,
+     .rule = VALUE_GIFTS},
+    {.what = "a buyer cancels a gift that is being shipped", .rule = VALUE_CLOSED_GIFT},
+    {.what = "an entry that cannot be filled blocks others",
+     .needs = GREEDY_LINES,
+     .rule = PROGRESS_BLOCKED},
 };
+
+static bool is_fault_of(const struct fault *fault, uint32_t format)
+{
+    return fairness_rule_format(fault->rule) == format + 1;
+}
 
 struct search {
     struct run_options run;
@@ -74,9 +115,9 @@ static uint32_t find_faults(const struct run_options *run, enum fairness_rule ru
 {
     uint32_t features = run->mixed ? GREEDY_ALL : run->features;
     uint32_t count = 0;
-    for (size_t i = 0; run->format < FAIRNESS_FORMAT && i < ARRAY_COUNT(faults); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(faults); i++) {
         bool breaks = faults[i].rule == rule || (faults[i].consequences >> rule & 1) != 0;
-        if (breaks && (faults[i].needs & ~features) == 0) {
+        if (breaks && is_fault_of(&faults[i], run->format) && (faults[i].needs & ~features) == 0) {
             *one = i;
             count++;
         }
@@ -131,7 +172,10 @@ static void search_seed(struct search *s)
 static bool print_summary(const struct search *s)
 {
     bool complete = true;
-    for (size_t i = 0; s->run.format < FAIRNESS_FORMAT && i < ARRAY_COUNT(faults); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(faults); i++) {
+        if (!is_fault_of(&faults[i], s->run.format)) {
+            continue;
+        }
         printf("%-21s broken in %5" PRIu64 " runs: %s\n", fairness_rule_name(faults[i].rule),
                s->found[i], faults[i].what);
         complete = complete && (s->found[i] > 0 || faults[i].rare);

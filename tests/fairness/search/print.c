@@ -44,6 +44,8 @@ static void print_sale(const struct command_sale *d)
     print_number("timeout", (int64_t)d->payment_timeout_ms);
     print_number("hold", (int64_t)d->line_hold_ms);
     print_number("eligibility", d->eligibility_required);
+    print_number("orders_per_user", d->orders_per_user_max);
+    print_number("units_per_user", d->units_per_user_max);
     for (const struct command_offer *o = d->offers; o < d->offers + d->offers_count; o++) {
         print_text(" ", o->sku);
         printf("=%" PRId64, o->unit_price);
@@ -75,8 +77,10 @@ static void print_body(const struct command *c)
         print_number("no_restock", !c->order_exchange.restock);
     } else if (c->kind == COMMAND_ORDER_REFUND) {
         print_lines(c->order_refund.lines, c->order_refund.lines_count);
+        print_number("amount", c->order_refund.amount);
         print_number("restock", c->order_refund.restock);
     } else if (c->kind == COMMAND_ORDER_DESCRIBE) {
+        print_number("closed", c->order_describe.exchanges_closed);
         for (uint32_t i = 0; i < c->order_describe.extras.count; i++) {
             print_number("extra", c->order_describe.extras.items[i].amount);
         }
@@ -88,7 +92,7 @@ static void print_body(const struct command *c)
 void step_print(const struct step *step, const struct reply *reply)
 {
     struct command c;
-    printf("  %3" PRIu64 " %5" PRId64 " ms ", step->index, step->time_ms);
+    printf("  %4" PRIu64 " %5" PRId64 " ms ", step->index, step->time_ms);
     if (reply == NULL) {
         printf("time passes\n");
         return;
@@ -108,5 +112,9 @@ void step_print(const struct step *step, const struct reply *reply)
     printf(" -> %s", result_code((enum result)reply->result));
     print_order(reply->order);
     print_number("amount", reply->amount);
+    print_number("refunded", reply->refunded_amount);
+    if (reply->order_status == ORDER_REFUND_DUE) {
+        printf(" refund_due");
+    }
     printf("\n");
 }

@@ -31,44 +31,106 @@ static void note_violation(void *context, enum fairness_rule rule, const char *t
     }
 }
 
+#define ROUND_STEPS_MAX 64
+
+/* The commands of one batch. */
+struct round {
+    uint32_t count;
+    struct step steps[ROUND_STEPS_MAX];
+};
+
+static void round_add(struct round *r, const struct step *step)
+{
+    CHECK(r->count < ROUND_STEPS_MAX);
+    r->steps[r->count++] = *step;
+}
+
+static void round_add_command(struct round *r, const struct command *c)
+{
+    struct step step;
+    step.size = command_encode(c, step.command, sizeof step.command);
+    if (step.size > 0) {
+        round_add(r, &step);
+    }
+}
+
 static void note_reply(void *context, uint32_t position, const struct reply *reply)
 {
     struct trial *t = context;
+    const struct step *step = &t->round->steps[position];
+    enum command_kind kind = command_kind_of(step->command, step->size);
+    struct command recall;
+    if (kind == COMMAND_PERSIST_ACK) {
+        return;
+    }
     t->reply = *reply;
     if (t->prints) {
-        step_print(&t->batch[position], reply);
+        step_print(step, reply);
+    }
+    if (reply->result == RESULT_ARCHIVED && !command_kind_is(kind, KIND_OF_NODES) &&
+        archive_recall(t->archive, t->engine, reply, &recall)) {
+        round_add_command(t->next_round, &recall);
+        round_add(t->next_round, step);
     }
 }
 
 void trial_begin(struct trial *t)
 {
     const struct fairness_options options = {
-        .from_format = 1, .report = note_violation, .context = t};
-    *t = (struct trial){.engine = engine_create(), .checker = fairness_create(options)};
+        .checks_ahead = true, .report = note_violation, .context = t};
+    *t = (struct trial){.engine = engine_create(),
+                        .checker = fairness_create(options),
+                        .archive = archive_create()};
+}
+
+static void apply_round(struct trial *t, uint64_t index, int64_t time_ms)
+{
+    static uint8_t buffer[BATCH_SIZE_MAX];
+    struct batch_builder b;
+    struct command ack;
+    if (archive_acknowledge(t->archive, t->engine, &ack)) {
+        round_add_command(t->round, &ack);
+    }
+    batch_begin(&b, buffer, sizeof buffer);
+    for (struct step *step = t->round->steps; step < t->round->steps + t->round->count; step++) {
+        step->index = index;
+        step->time_ms = time_ms;
+        CHECK(batch_add(&b, step->command, step->size));
+    }
+    t->next_round->count = 0;
+    fairness_apply(t->checker, t->engine, index, buffer, batch_end(&b, time_ms), note_reply, t);
+    archive_store(t->archive, t->engine);
+    struct round *applied = t->round;
+    t->round = t->next_round;
+    t->next_round = applied;
 }
 
 void trial_continue(struct trial *t, const struct script *s)
 {
-    static uint8_t buffer[BATCH_SIZE_MAX];
+    static struct round rounds[2];
+    t->round = &rounds[0];
+    t->next_round = &rounds[1];
     while (t->applied < s->count) {
-        struct batch_builder b;
-        t->batch = &s->steps[t->applied];
-        batch_begin(&b, buffer, sizeof buffer);
-        for (; t->applied < s->count && s->steps[t->applied].index == t->batch->index;
-             t->applied++) {
-            const struct step *step = &s->steps[t->applied];
-            CHECK(step->size == 0 || batch_add(&b, step->command, step->size));
+        const struct step *first = &s->steps[t->applied];
+        t->round->count = 0;
+        for (; t->applied < s->count && s->steps[t->applied].index == first->index; t->applied++) {
+            if (s->steps[t->applied].size > 0) {
+                round_add(t->round, &s->steps[t->applied]);
+            }
         }
-        if (t->prints && b.count == 0) {
-            step_print(t->batch, NULL);
+        if (t->prints && t->round->count == 0) {
+            step_print(first, NULL);
         }
-        size_t size = batch_end(&b, t->batch->time_ms);
-        fairness_apply(t->checker, t->engine, t->batch->index, buffer, size, note_reply, t);
+        apply_round(t, first->index, first->time_ms);
+        for (uint32_t i = 1; i < INDEX_STRIDE && t->round->count > 0; i++) {
+            apply_round(t, first->index + i, first->time_ms);
+        }
     }
 }
 
 void trial_end(struct trial *t)
 {
+    archive_destroy(t->archive);
     fairness_destroy(t->checker);
     engine_destroy(t->engine);
 }

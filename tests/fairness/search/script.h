@@ -5,9 +5,12 @@
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
 #include "tests/fairness/fairness.h"
+#include "tests/fairness/search/archive.h"
 
 #define SCRIPT_STEPS_MAX 1024
 #define STEP_SIZE_MAX    768
+/* Between the log indexes of a script's batches. The trial uses those in between for recalls. */
+#define INDEX_STRIDE 10
 
 /* Steps with the same log index form a batch. A step keeps its index when others are removed, and so its order keeps its ID. */
 struct script {
@@ -20,7 +23,10 @@ struct script {
     } steps[SCRIPT_STEPS_MAX];
 };
 
-/* An engine under a checker that enforces the properties in every format. It must not move. */
+/* An engine under a checker that enforces the rules of the next format too. It must not move.
+ *
+ * The trial does the leader's part: it stores the events, recalls what a command needs, and sends that command again. A script
+ * therefore has no recalls, which would be false once the shrinker has removed other steps. */
 struct trial {
     struct engine *engine;
     struct fairness *checker;
@@ -28,7 +34,9 @@ struct trial {
     uint32_t broken;    /* a bit for each enum fairness_rule */
     bool prints;        /* each command, reply and violation */
     struct reply reply; /* the last one */
-    const struct step *batch;
+    struct archive *archive;
+    /* The batch that is being applied, and the one that will repeat its commands after their recalls. */
+    struct round *round, *next_round;
 };
 
 /* c may be NULL. Returns false, and adds nothing, if the command does not encode or there is no room. */

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/format.h"
 #include "tests/fairness/fairness.h"
+#include "tests/generator/generator.h"
 #include "tests/sim/workload/workload.h"
 
 struct sim_fairness {
@@ -23,15 +23,11 @@ static void check_fairness(void *context, enum fairness_rule rule, const char *t
 
 void sim_fairness_create(struct sim *s)
 {
-    const struct fairness_options options = {.from_format =
-                                                 s->options.fair_in_format_5 ? 5 : FAIRNESS_FORMAT,
-                                             .report = check_fairness,
-                                             .context = s};
-    /* Format 5 has other rules for the same features. */
-    bool stays_in_5 = s->options.fair_in_format_5 || s->options.seed % 3 == 0;
-    sim_workload_greedy_from = options.from_format;
-    sim_workload_last_format = stays_in_5 ? 5 : FORMAT_NEWEST;
-    if (s->options.machine->engine == NULL || options.from_format > sim_workload_last_format) {
+    const struct fairness_options options = {
+        .checks_ahead = s->options.fair_in_format_5, .report = check_fairness, .context = s};
+    sim_workload_greedy_from = options.checks_ahead ? 5 : FAIRNESS_FORMAT;
+    sim_workload_last_format = options.checks_ahead ? 5 : generator_format_of_seed(s->options.seed);
+    if (s->options.machine->engine == NULL || sim_workload_greedy_from > sim_workload_last_format) {
         return;
     }
     s->fairness = malloc(sizeof *s->fairness);

@@ -9,7 +9,8 @@
  * failing seed is printed with what to run to see it again.
  *
  * From FAIRNESS_FORMAT on, or the format of --fair-from, some runs have greedy buyers, and tests/fairness
- * checks all. With --expect-unfair its violations are counted, and each of its properties must have one. */
+ * checks all. --fair-from 5 enforces each of its rules one format early. With --expect-unfair its violations are
+ * counted, and each of its properties must have one. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,7 +103,7 @@ static void check_fairness(void *context, enum fairness_rule rule, const char *t
 {
     unfair[rule]++;
     if (!expect_unfair) {
-        fail(context, "%s from format %u: %s", fairness_rule_name(rule), fair_from, text);
+        fail(context, "%s: %s", fairness_rule_name(rule), text);
     }
 }
 
@@ -228,8 +229,8 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
     init(r);
     if (fair_from <= FORMAT_NEWEST) {
         r->fairness = fairness_create((struct fairness_options){
-            .from_format = fair_from, .report = check_fairness, .context = r});
-        r->random.greedy_from = seed % 3 == 0 ? fair_from : 0;
+            .checks_ahead = fair_from < FAIRNESS_FORMAT, .report = check_fairness, .context = r});
+        r->random.greedy_from = seed % 5 < 2 ? fair_from : 0;
     }
     for (r->step = 1; r->step <= steps; r->step++) {
         one_batch(r);
@@ -280,7 +281,8 @@ int main(int argc, char **argv)
         digests += run_seed(seed + i, steps);
     }
     print_coverage(count >= 1000 && !expect_unfair);
-    CHECK(!expect_unfair || (was_broken("progress") && was_broken("value") && was_broken("order")));
+    CHECK(!expect_unfair || (was_broken("progress") && was_broken("value") && was_broken("order") &&
+                             was_broken("limits")));
     CHECK(run_seed(seed, steps) == run_seed(seed, steps)); /* nothing but the seed decides */
     printf("%" PRIu64 " sequences of %" PRIu64 " batches from seed %" PRIu64 ", digests %016" PRIx64
            "\n",

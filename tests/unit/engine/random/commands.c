@@ -197,8 +197,7 @@ void random_commands_init(struct random_commands *r, uint64_t seed, const struct
     r->lone = generator_one_in(g, 8);
     if (r->theme != THEME_ALL) {
         r->kits = generator_below(g, ARRAY_COUNT(kits) + 1);
-        r->format =
-            seed % 3 == 0 ? 5 : FORMAT_NEWEST; /* which has other rules for the same features */
+        r->format = generator_format_of_seed(seed);
     } else if (generator_one_in(g, 2)) {
         r->format = 2 + generator_below(g, FORMAT_NEWEST - 2);
     }

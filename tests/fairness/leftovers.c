@@ -1,0 +1,235 @@
+/* Order between sales: the buyers of a closed sale keep access to what it left over, and do not get the stock of the next sale.
+ *
+ * Units have no identity, so the checker keeps two bounds for each closed sale and pool. A buyer gets at most the upper bound
+ * while another sale surely claims the pool, and is never refused the lower one. */
+#include "tests/fairness/internal.h"
+
+#define ADDITIONS_MAX 8 /* of stock to one pool; after more, there is no upper bound */
+
+struct sale_record {
+    struct name id;
+    bool closed;
+    bool is_bounded;         /* it closed while order/next-sale was enforced */
+    struct leftover {
+        int64_t least, most;
+        bool has_addition; /* until staff add stock, all free units are left over */
+    } leftovers[POOLS_MAX]; /* as f->pools */
+};
+
+static struct sale_record *record_find(const struct fairness *f, struct str sale)
+{
+    for (size_t i = 0; i < f->sales_count; i++) {
+        if (str_equal(name_str(&f->sales[i].id), sale)) {
+            return &f->sales[i];
+        }
+    }
+    return NULL;
+}
+
+static size_t pool_index(const struct fairness *f, struct str pool)
+{
+    size_t i = 0;
+    while (!str_equal(name_str(&f->pools[i].id), pool)) {
+        i++;
+        CHECK(i < f->pools_count);
+    }
+    return i;
+}
+
+/* ---- the bounds ---- */
+
+void leftovers_note_put(struct fairness *f, struct str sale)
+{
+    struct sale_record *s = record_find(f, sale);
+    if (s == NULL) {
+        f->sales = array_grow(f->sales, f->sales_count, sizeof *f->sales);
+        s = &f->sales[f->sales_count++];
+    }
+    *s = (struct sale_record){.id = name_copy(sale)};
+}
+
+/* Orders may take added units while no other sale claims them. */
+static void forgive_debts(const struct fairness *f, struct sale_record *s)
+{
+    for (size_t i = 0; i < f->pools_count; i++) {
+        s->leftovers[i].most = larger(s->leftovers[i].most, 0);
+    }
+}
+
+void leftovers_begin(struct fairness *f)
+{
+    for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
+        struct sale_view v;
+        if (s->closed) {
+            forgive_debts(f, s);
+            continue;
+        }
+        CHECK(engine_get_sale(f->engine, name_str(&s->id), &v));
+        s->closed = v.phase == SALE_CLOSED;
+        s->is_bounded = is_enforced(f, ORDER_NEXT_SALE);
+        for (size_t i = 0; i < f->pools_count; i++) {
+            s->leftovers[i] = (struct leftover){.least = f->pools[i].free_before};
+        }
+    }
+}
+
+/* The upper bound counts the releases of all closed sales, and the lower bound what all of them take. */
+static void note_units(struct sale_record *s, const struct sale_record *taker, size_t pool,
+                       int64_t units)
+{
+    struct leftover *l = &s->leftovers[pool];
+    if (s == taker || (units > 0 && taker->closed)) {
+        l->least -= units;
+    }
+    if (s == taker || (units < 0 && taker->closed)) {
+        l->most -= units;
+    }
+}
+
+void leftovers_note_taken(struct fairness *f, struct str sale, const struct taken *taken)
+{
+    const struct sale_record *taker = record_find(f, sale);
+    for (uint32_t i = 0; i < taken->count; i++) {
+        size_t pool = pool_index(f, taken->items[i].pool);
+        for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
+            note_units(s, taker, pool, taken->items[i].units);
+        }
+    }
+}
+
+static void note_stock(struct leftover *l, const struct pool *p, bool by_staff)
+{
+    int64_t added = p->received - p->received_before;
+    l->least = smaller(l->least + smaller(added, 0), p->free);
+    if (added > 0 && by_staff) {
+        int64_t older = larger(p->free - added, 0);
+        l->most = l->has_addition ? smaller(l->most, older) : older;
+        l->has_addition = true;
+    }
+}
+
+void leftovers_end(struct fairness *f, bool staff_changed_stock)
+{
+    for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
+        for (size_t i = 0; s->closed && i < f->pools_count; i++) {
+            note_stock(&s->leftovers[i], &f->pools[i], staff_changed_stock);
+        }
+    }
+}
+
+/* ---- the claims of other sales ---- */
+
+static bool offer_has_pool(const struct engine *e, const struct offer_view *offer, struct str pool)
+{
+    struct sku_parts parts = parts_read(e, offer->sku);
+    for (uint32_t i = 0; i < parts.count; i++) {
+        if (str_equal(parts.items[i].sku, pool)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool sells_to_anybody(const struct engine *e, const struct sale_view *sale)
+{
+    bool awaits_draw = sale->allocation == ALLOCATION_DRAW && sale->draw_stage != DRAW_DONE;
+    bool needs_eligibility =
+        sale->eligibility_required &&
+        (sale->open_to_all_ms == 0 || engine_time_ms(e) < sale->open_to_all_ms);
+    return sale->phase == SALE_OPEN && !awaits_draw && !needs_eligibility;
+}
+
+enum claim { CLAIM_NONE, CLAIM_POSSIBLE, CLAIM_CERTAIN };
+
+/* An open sale claims units that it sells for more. The checker compares prices only for a late payment of one order line. */
+static enum claim claim_of_offer(const struct fairness *f, const struct sale_view *sale,
+                                 const struct offer_view *offer, const struct holding *order)
+{
+    if (!sells_to_anybody(f->engine, sale)) {
+        return CLAIM_CERTAIN;
+    }
+    const struct held_line *line = holding_find(order, offer->sku);
+    if (f->command.kind == COMMAND_ORDER_EXCHANGE || order->count != 1 || line == NULL ||
+        strcmp(sale->currency, order->currency) != 0) {
+        return CLAIM_POSSIBLE;
+    }
+    return offer->unit_price > line->unit_price ? CLAIM_CERTAIN : CLAIM_NONE;
+}
+
+/* If several offers of a sale share the pool and their claims differ, its claim is only possible. */
+static enum claim claim_of_sale(const struct fairness *f, const struct sale_view *sale,
+                                const struct holding *order, struct str pool)
+{
+    enum claim claim = CLAIM_NONE;
+    bool is_first = true;
+    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
+        if (offer_has_pool(f->engine, o, pool)) {
+            enum claim next = claim_of_offer(f, sale, o, order);
+            claim = is_first || next == claim ? next : CLAIM_POSSIBLE;
+            is_first = false;
+        }
+    }
+    return claim;
+}
+
+static enum claim strongest_claim(const struct fairness *f, const struct holding *order,
+                                  struct str pool)
+{
+    enum claim strongest = CLAIM_NONE;
+    for (const struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
+        struct sale_view sale;
+        CHECK(engine_get_sale(f->engine, name_str(&s->id), &sale));
+        if (!s->closed && !sale.draft && !sale.rehearsal) {
+            enum claim claim = claim_of_sale(f, &sale, order, pool);
+            strongest = claim > strongest ? claim : strongest;
+        }
+    }
+    return strongest;
+}
+
+/* ---- the property ---- */
+
+/* So far the order's offers may oversell the pool. */
+static int64_t allowance_of(const struct fairness *f, const struct holding *order, struct str pool)
+{
+    struct sale_view sale;
+    int64_t allowance = 0;
+    CHECK(engine_get_sale(f->engine, name_str(&order->sale), &sale));
+    for (const struct held_line *l = order->lines; l < order->lines + order->count; l++) {
+        struct request r;
+        const struct command_line wish = {.sku = name_str(&l->sku), .quantity = 1};
+        if (request_read(f->engine, &sale, name_str(&order->user), wish, &r) &&
+            request_need(&r, pool) != NULL) {
+            allowance = larger(allowance, request_need(&r, pool)->allowance);
+        }
+    }
+    return allowance;
+}
+
+void leftovers_check_taken(struct fairness *f, const struct holding *after,
+                           const struct taken *taken)
+{
+    const struct sale_record *s = record_find(f, name_str(&after->sale));
+    for (uint32_t i = 0; s->closed && s->is_bounded && i < taken->count; i++) {
+        struct str pool = taken->items[i].pool;
+        int64_t units = taken->items[i].units;
+        size_t at = pool_index(f, pool);
+        const struct leftover *l = &s->leftovers[at];
+        if (units <= 0 || !l->has_addition || f->pools[at].additions > ADDITIONS_MAX ||
+            strongest_claim(f, after, pool) != CLAIM_CERTAIN) {
+            continue;
+        }
+        require(f, ORDER_NEXT_SALE, l->most + allowance_of(f, after, pool) >= 0,
+                "%s takes %" PRId64
+                " x %.*s of another sale; the closed sale %s left over %" PRId64,
+                after->user.text, units, STR_ARGS(pool), s->id.text, l->most + units);
+    }
+}
+
+bool leftovers_promise(const struct fairness *f, const struct holding *wanted, struct str pool,
+                       int64_t units)
+{
+    const struct sale_record *s = record_find(f, name_str(&wanted->sale));
+    return !s->closed || units <= s->leftovers[pool_index(f, pool)].least ||
+           strongest_claim(f, wanted, pool) == CLAIM_NONE;
+}

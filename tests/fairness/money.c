@@ -1,0 +1,111 @@
+/* Value over time: only money that the shop still holds buys anything in an exchange. value.c compares prices, and this file
+ * compares them with the payment, after its discounts and refunds. */
+#include "tests/fairness/internal.h"
+
+#define ROUNDING 6 /* minor units; each of three sums is rounded for discounts and for waivers */
+
+/* The share of the holder's prices that was paid, and neither discounted nor waived. */
+static double paid_share(const struct holding *money, const struct holding *holder)
+{
+    if (money->goods <= money->discounts || holder->goods == 0) {
+        return 0;
+    }
+    return (1 - (double)money->discounts / (double)money->goods) *
+           (1 - (double)holder->waived / (double)holder->goods);
+}
+
+/* The lower of the order's price and today's: the shop may have refunded a price cut. */
+static int64_t lower_price(const struct fairness *f, const struct holding *h,
+                           const struct held_line *line)
+{
+    int64_t today = price_today(f->engine, h, line);
+    return today >= 0 ? smaller(today, line->unit_price) : line->unit_price;
+}
+
+/* The prices in an exchange, before discounts. */
+struct trade {
+    int64_t staying, given; /* at their lower prices */
+    int64_t given_ordered;  /* at the prices of the order */
+    int64_t given_today;    /* at today's prices, as far as they are on offer */
+    int64_t taken;          /* at today's prices */
+};
+
+static struct trade read_trade(const struct fairness *f, const struct holding *after)
+{
+    const struct holding *before = &f->before;
+    struct trade t = {.staying = 0};
+    for (const struct held_line *l = before->lines; l < before->lines + before->count; l++) {
+        const struct held_line *next = holding_find(after, name_str(&l->sku));
+        int64_t staying = next != NULL && next->units <= l->units ? next->units : 0;
+        t.staying += lower_price(f, before, l) * staying;
+        t.given += lower_price(f, before, l) * (l->units - staying);
+        t.given_today += larger(price_today(f->engine, before, l), 0) * (l->units - staying);
+        t.given_ordered += l->unit_price * (l->units - staying);
+    }
+    for (const struct held_line *l = after->lines; l < after->lines + after->count; l++) {
+        if (line_staying(before, l) == NULL) {
+            t.taken += price_today(f->engine, after, l) * l->units;
+        }
+    }
+    return t;
+}
+
+void money_check_exchange(struct fairness *f, const struct holding *after, int64_t refunded)
+{
+    struct holding money;
+    holding_read(f->engine, after->paid_with, &money);
+    const struct trade t = read_trade(f, after);
+    double share = paid_share(&money, &f->before);
+    /* What the shop holds, beyond the value of the units that stay. */
+    double held = (double)(money.amount - money.refunded + refunded) - share * (double)t.staying;
+    held = held > 0 ? held : 0;
+
+    if (command_is_of_user(&f->command) &&
+        holding_parts(f->engine, after) > holding_parts(f->engine, &f->before)) {
+        double paid = share * (double)t.given_ordered;
+        paid = held < paid ? held : paid;
+        require(f, VALUE_HELD_MONEY, (double)t.taken <= paid + ROUNDING,
+                "an exchange yields more units for %" PRId64 ", and the shop holds %.0f", t.taken,
+                paid);
+    }
+    bool is_even = t.taken == t.given_today && refunded == 0;
+    if (!f->command.order_exchange.waive_difference && !is_even) {
+        double gets = share * (double)smaller(t.taken, t.given_ordered) + (double)refunded;
+        double gives = share * (double)t.given;
+        require(f, VALUE_REFUNDED_MONEY, gets <= (held > gives ? held : gives) + ROUNDING,
+                "an exchange yields %.0f for units worth %.0f, and the shop holds %.0f", gets,
+                gives, held);
+    }
+}
+
+/* ---- gifts ---- */
+
+/* A unit is free if it was when it was ordered, or is today. */
+static int64_t free_parts(const struct fairness *f, const struct holding *h)
+{
+    struct holding gifts = {.count = 0};
+    for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
+        if (lower_price(f, h, l) == 0) {
+            gifts.lines[gifts.count++] = *l;
+        }
+    }
+    return holding_parts(f->engine, &gifts);
+}
+
+void money_check_gifts(struct fairness *f, const struct holding *after)
+{
+    const struct holding *before = &f->before;
+    struct sale_view sale;
+    if (!command_is_of_user(&f->command) || before->status != ORDER_PAID) {
+        return;
+    }
+    if (f->command.kind == COMMAND_ORDER_CANCEL && after->status != ORDER_PAID) {
+        require(f, VALUE_CLOSED_GIFT, !before->exchanges_closed,
+                "%s cancels a free order that is closed for shipping", before->user.text);
+    }
+    if (f->command.kind == COMMAND_ORDER_EXCHANGE && free_parts(f, after) > free_parts(f, before)) {
+        CHECK(engine_get_sale(f->engine, name_str(&after->sale), &sale));
+        require(f, VALUE_GIFTS, sale.phase == SALE_OPEN && !sale.free_orders_wait,
+                "%s adds free units by an exchange, and could not order them", after->user.text);
+    }
+}
