@@ -1,11 +1,11 @@
 /* fairness-search: greedy buyers against the engine, under the checker.
  *
- *     fairness-search [--seed N] [--count N] [--format N] [--features MASK] [--show RULE] [--mixed 1]
+ *     fairness-search [--seed N] [--count N] [--format N] [--features MASK] [--show RULE] [--mixed 1] [--stop 1]
  *
  * Each seed uses a random subset of the generator's features, or those of --features. The run fails, and prints a shrunk script,
  * if a violation is none of the format's known faults. From 1,200 seeds on, it also fails unless it finds each of these that is not rare.
  * --show prints the shrunk script of every violation of one rule. --mixed adds the generator's default mix and tiny limits, which
- * can use any feature. */
+ * can use any feature. --stop ends the search after the first run with an unknown violation. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -103,7 +103,7 @@ static bool is_fault_of(const struct fault *fault, uint32_t format)
 struct search {
     struct run_options run;
     uint64_t count;
-    bool fixed_features;
+    bool fixed_features, stops;
     const char *shown;                   /* the name of a rule; NULL: none */
     uint64_t found[ARRAY_COUNT(faults)]; /* in runs in which no other fault explains it */
     uint64_t silent[FAIRNESS_RULES]; /* decisions in runs in which no fault can break the rule */
@@ -207,6 +207,8 @@ static bool parse_option(struct search *s, const char *name, const char *text)
         s->fixed_features = true;
     } else if (strcmp(name, "--mixed") == 0) {
         s->run.mixed = value != 0;
+    } else if (strcmp(name, "--stop") == 0) {
+        s->stops = value != 0;
     } else {
         return false;
     }
@@ -220,12 +222,15 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc; i += 2) {
         if (i + 1 == argc || !parse_option(&s, argv[i], argv[i + 1])) {
             fprintf(stderr, "usage: fairness-search [--seed N] [--count N] [--format N] "
-                            "[--features MASK] [--show RULE] [--mixed 1]\n");
+                            "[--features MASK] [--show RULE] [--mixed 1] [--stop 1]\n");
             return 2;
         }
     }
     for (uint64_t i = 0; i < s.count; i++, s.run.seed++) {
         search_seed(&s);
+        if (s.stops && s.unknown > 0) {
+            return 1;
+        }
     }
     bool complete = print_summary(&s);
     bool must_be_complete = s.count >= COUNT_COMPLETE && !s.fixed_features && !s.run.mixed;
