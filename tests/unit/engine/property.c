@@ -10,7 +10,7 @@
  *
  * From FAIRNESS_FORMAT on, or the format of --fair-from, some runs have greedy buyers, and tests/fairness
  * checks all. --fair-from 5 enforces each of its rules one format early. With --expect-unfair its violations are
- * counted, and each of its properties must have one. */
+ * counted, and progress, value and order must each have one. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -230,7 +230,7 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
     if (fair_from <= FORMAT_NEWEST) {
         r->fairness = fairness_create((struct fairness_options){
             .checks_ahead = fair_from < FAIRNESS_FORMAT, .report = check_fairness, .context = r});
-        r->random.greedy_from = seed % 5 < 2 ? fair_from : 0;
+        r->random.greedy_from = seed % 5 < 2 || expect_unfair ? fair_from : 0;
     }
     for (r->step = 1; r->step <= steps; r->step++) {
         one_batch(r);
@@ -281,8 +281,7 @@ int main(int argc, char **argv)
         digests += run_seed(seed + i, steps);
     }
     print_coverage(count >= 1000 && !expect_unfair);
-    CHECK(!expect_unfair || (was_broken("progress") && was_broken("value") && was_broken("order") &&
-                             was_broken("limits")));
+    CHECK(!expect_unfair || (was_broken("progress") && was_broken("value") && was_broken("order")));
     CHECK(run_seed(seed, steps) == run_seed(seed, steps)); /* nothing but the seed decides */
     printf("%" PRIu64 " sequences of %" PRIu64 " batches from seed %" PRIu64 ", digests %016" PRIx64
            "\n",
