@@ -275,6 +275,8 @@ static void check_member(struct audit *a, uint32_t slot, const struct member *m)
     expect(a, user_at(e, m->user)->id_size > 0, "member %u has no user", slot);
     expect(a, m->orders == a->member_orders[slot], "member %u: orders", slot);
     expect(a, m->units == a->member_units[slot], "member %u: units", slot);
+    expect(a, (m->flags & MEMBER_DETACHED) == 0 || m->newest_order != 0,
+           "member %u is detached and idle", slot);
     const struct member_more *more = member_more_at(e, slot);
     bool has_end = (m->flags & MEMBER_HAS_END) != 0;
     expect(a, has_end == (more->use_by_ms != 0) && (!has_end || (m->flags & MEMBER_GRANTED) != 0),
@@ -343,6 +345,9 @@ static void check_sales(struct audit *a)
                "sale %.*s: what format 2 adds", s->id_size, s->id);
     }
     expect(a, left == e->orders_left, "%llu orders have left", (unsigned long long)left);
+    for (uint32_t i = 1; i <= member_used(e); i++) {
+        in_chains += (member_at(e, i)->flags & MEMBER_DETACHED) != 0 ? 1 : 0;
+    }
     expect(a, in_chains == slab_live(e, TABLE_MEMBER), "%u members in sales", in_chains);
 }
 

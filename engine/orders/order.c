@@ -7,6 +7,7 @@
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/sale_retire.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
@@ -217,8 +218,8 @@ static void unlink_from_member(struct engine *e, const struct order *o)
 void order_retire(struct engine *e, uint32_t slot)
 {
     const struct order *o = order_at(e, slot);
-    uint32_t sale = member_at(e, o->member)->sale;
-    int64_t due_ms = sale_retention_end(e, sale, o->changed_ms);
+    uint32_t member = o->member;
+    int64_t due_ms = sale_retention_end(e, member_at(e, member)->sale, o->changed_ms);
     if (due_ms > e->root->time_ms) { /* the sale goes on longer than it did when the order ended */
         order_edit(e, slot)->due_ms = due_ms;
         due_heap_put(&e->retiring, slot, due_ms);
@@ -250,7 +251,5 @@ void order_retire(struct engine *e, uint32_t slot)
         map_remove(&e->keys, slot);
     }
     slab_give(e, TABLE_ORDER, slot);
-    sale_edit(e, sale)->orders_in_memory--;
-    e->orders_left++;
-    sale_unpark(e, sale);
+    sale_note_order_left(e, member);
 }

@@ -4,9 +4,11 @@
 
 #include "engine/state/state.h"
 
+/* Whether no member of the sale may leave memory yet. Without PostgreSQL, members count the orders that have left. */
 static inline bool members_needed(const struct engine *e, const struct sale *s)
 {
-    return s->orders_in_memory > 0 || s->last_event >= e->root->event_first;
+    bool retire_together = !rule_in_force(e, RULE_IDLE_MEMBERS_RETIRE) || !has_database(e);
+    return (retire_together && s->orders_in_memory > 0) || s->last_event >= e->root->event_first;
 }
 
 /* Nobody enters or leaves the list any more. */

@@ -1,4 +1,7 @@
-/* Retires the members of a sale, one at a time, when closes_ms and the retention period have passed. */
+/* Retires the members of a sale, one at a time, when closes_ms and the retention period have passed.
+ *
+ * Each step takes the first member off the sale's chain. Since format 7, a member that still has an order in memory is only
+ * detached, and returns to the chain when its last order leaves. A trickle of refunds thus keeps only its own buyers in memory. */
 #include "engine/sales/sale_retire.h"
 
 #include "engine/event_queue.h"
@@ -50,12 +53,31 @@ void sale_retire_step(struct engine *e, uint32_t slot)
     }
     uint32_t member = s->members;
     if (member == 0) {
-        set_due(e, slot, SALE_RETIRED);
+        set_due(e, slot, s->orders_in_memory > 0 ? SALE_PARKED : SALE_RETIRED);
         return;
     }
     if (!event_release(e, s->last_event)) {
         return; /* it goes on with the next step */
     }
     sale_edit(e, slot)->members = member_at(e, member)->sale_next;
-    member_remove(e, member);
+    if (member_at(e, member)->newest_order == 0) {
+        member_remove(e, member);
+        return;
+    }
+    entry_forget(e, member);
+    member_edit(e, member)->flags |= MEMBER_DETACHED;
+}
+
+void sale_note_order_left(struct engine *e, uint32_t member)
+{
+    const struct member *m = member_at(e, member);
+    struct sale *s = sale_edit(e, m->sale);
+    s->orders_in_memory--;
+    e->orders_left++;
+    if ((m->flags & MEMBER_DETACHED) != 0 && m->newest_order == 0) {
+        member_edit(e, member)->flags &= ~(uint32_t)MEMBER_DETACHED;
+        member_edit(e, member)->sale_next = s->members;
+        s->members = member;
+    }
+    sale_unpark(e, m->sale);
 }

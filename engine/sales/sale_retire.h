@@ -8,5 +8,7 @@
 void sale_retire_step(struct engine *e, uint32_t sale);
 /* The member must have no orders; the caller takes it out of the sale's chain. */
 void member_remove(struct engine *e, uint32_t member);
+/* An order of the member has left memory, so the member and its sale may be ready to retire. */
+void sale_note_order_left(struct engine *e, uint32_t member);
 
 #endif

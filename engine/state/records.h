@@ -291,7 +291,8 @@ _Static_assert(sizeof(struct user) == 64, "one cache line, no padding");
 enum {
     MEMBER_GRANTED = 1,
     MEMBER_EVER_GRANTED = 2,
-    MEMBER_HAS_END = 4, /* the right must be used in time: member_more */
+    MEMBER_HAS_END = 4,  /* the right must be used in time: member_more */
+    MEMBER_DETACHED = 8, /* it is not in its sale's chain: see sale_retire.c; since format 7 */
 };
 
 struct member {

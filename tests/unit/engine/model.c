@@ -279,6 +279,7 @@ int model_member_of(struct model *m, int sale, int user)
         member = m->members_count++;
         m->members[member] = (struct model_member){
             .sale = sale, .user = user, .slot = model_slot_take(&m->member_slots)};
+        m->members[member].retire_rank = ++m->retire_ranks;
         model_user_sync(m, user);
     }
     return member;
@@ -350,10 +351,9 @@ void model_trim(struct model *m)
     while (m->events_first < m->events_next &&
            (m->no_database || m->acked[m->events[m->events_first - 1].shard] >= m->events_first)) {
         m->events_first++;
-        for (int i = 0; i < m->members_count; i++) { /* what a sale was parked for may be gone */
-            if (m->members[i].last_event == m->events_first - 1) {
-                model_sale_unpark(m, m->members[i].sale);
-            }
+        const struct model_event *left = &m->events[m->events_first - 2];
+        if (left->kind == EVENT_ELIGIBILITY_GRANTED || left->kind == EVENT_ELIGIBILITY_REVOKED) {
+            model_unpark(m, left->sale);
         }
     }
     if (m->format < 3 || m->no_database) { /* else they are kept until somebody needs the room */

@@ -111,6 +111,7 @@ struct model_member {
     int64_t granted_ms;
     int64_t use_by, ends; /* of the right; 0: no end */
     uint64_t last_event;
+    uint64_t retire_rank; /* the highest retires first; 0: it waits for its own orders to leave */
     struct model_entry entry;
     /* Its paid orders that are not in memory, since format 7. */
     uint64_t past_orders, past_units, moved;
@@ -296,6 +297,7 @@ struct model {
     struct model_user users[MODEL_USERS_MAX];
     int users_count;
     struct model_member members[MODEL_MEMBERS_MAX];
+    uint64_t retire_ranks; /* how many were given */
     int members_count;
     struct model_order orders[MODEL_ORDERS_MAX];
     int orders_count;
@@ -377,6 +379,8 @@ uint32_t model_pending(const struct model *m);
 enum entry_state model_entry_state(const struct model *m, int member);
 /* Entries of a sale that wait, whatever it offers now. */
 int model_waiting(const struct model *m, int sale);
+/* Something that the sale's members were kept for may be gone. */
+void model_unpark(struct model *m, int sale);
 /* Of two members that wait for the same: a has a turn first. */
 bool model_is_ahead(const struct model *m, int a, int b);
 bool model_user_denied(const struct model *m, int user);

@@ -182,7 +182,7 @@ enum result model_database_set(struct model *m, const struct command *c)
     m->no_database = none;
     model_trim(m);
     for (int i = 0; none && m->format >= 7 && i < m->sales_count; i++) {
-        model_sale_unpark(m, i);
+        model_unpark(m, i);
     }
     return RESULT_OK;
 }

@@ -109,7 +109,7 @@ void model_units_moved(struct model *m, int part);
 int model_entry_part(const struct model *m, const struct model_entry *x);
 void model_look_at_sale(struct model *m, int sale);
 /* A parked sale whose members no order or event needs is due again. */
-void model_sale_unpark(struct model *m, int sale);
+void model_unpark(struct model *m, int sale);
 void model_entry_forget(struct model *m, int member);
 /* What is left of these free units for a direct order; it can be below zero. */
 int64_t model_left_by_entries(const struct model *m, int part, int64_t free);

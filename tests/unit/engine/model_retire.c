@@ -2,6 +2,8 @@
 #include "tests/unit/engine/model_commands.h"
 #include "tests/unit/engine/model_parts.h"
 
+#include "proto/format_rules.h"
+
 /* A record leaves memory only after the events that are about it, 16 of which go in one step. */
 static bool release_events(struct model *m, uint64_t last)
 {
@@ -64,12 +66,23 @@ static int first_sale_to_retire(const struct model *m)
     return best;
 }
 
-static bool members_needed(const struct model *m, int sale)
+/* user -1: of any user. */
+static bool has_order_in_memory(const struct model *m, int sale, int user)
 {
     for (int i = 0; i < m->orders_count; i++) {
-        if (!m->orders[i].gone && m->orders[i].sale == sale) {
+        const struct model_order *o = &m->orders[i];
+        if (!o->gone && o->sale == sale && (user < 0 || o->user == user)) {
             return true;
         }
+    }
+    return false;
+}
+
+static bool members_needed(const struct model *m, int sale)
+{
+    bool retire_singly = format_has_rule(m->format, RULE_IDLE_MEMBERS_RETIRE) && !m->no_database;
+    if (!retire_singly && has_order_in_memory(m, sale, -1)) {
+        return true;
     }
     for (int i = 0; i < m->members_count; i++) {
         if (m->members[i].sale == sale && m->members[i].last_event >= m->events_first) {
@@ -79,7 +92,7 @@ static bool members_needed(const struct model *m, int sale)
     return false;
 }
 
-void model_sale_unpark(struct model *m, int sale)
+void model_unpark(struct model *m, int sale)
 {
     struct model_sale *s = &m->sales[sale];
     if (s->parked && !members_needed(m, sale)) {
@@ -109,7 +122,7 @@ enum result model_draw_stored(struct model *m, const struct command *c, struct r
     }
     if (m->sales[sale].parked && awaits_storage(m, sale)) {
         m->sales[sale].stored = true;
-        model_sale_unpark(m, sale);
+        model_unpark(m, sale);
     }
     return RESULT_OK;
 }
@@ -142,7 +155,11 @@ static void retire_order(struct model *m, int order)
             m->answers[i].gone = true;
         }
     }
-    model_sale_unpark(m, o->sale);
+    struct model_member *x = &m->members[model_find_member(m, o->sale, o->user)];
+    if (x->retire_rank == 0 && !has_order_in_memory(m, o->sale, o->user)) {
+        x->retire_rank = ++m->retire_ranks;
+    }
+    model_unpark(m, o->sale);
 }
 
 static void retire_answer(struct model *m, int answer)
@@ -154,6 +171,19 @@ static void retire_answer(struct model *m, int answer)
     }
     a->gone = true;
     model_slot_give(&m->answer_slots, a->slot);
+}
+
+static int first_member_to_retire(const struct model *m, int sale)
+{
+    int best = -1;
+    for (int i = 0; i < m->members_count; i++) {
+        const struct model_member *x = &m->members[i];
+        if (x->sale == sale && !x->gone &&
+            x->retire_rank > (best < 0 ? 0 : m->members[best].retire_rank)) {
+            best = i;
+        }
+    }
+    return best;
 }
 
 static void retire_sale(struct model *m, int sale)
@@ -168,22 +198,26 @@ static void retire_sale(struct model *m, int sale)
         const struct model_member *x = &m->members[i];
         last = x->sale == sale && x->last_event > last ? x->last_event : last;
     }
-    for (int i = m->members_count; i-- > 0;) { /* newest first */
-        struct model_member *x = &m->members[i];
-        if (x->sale == sale && !x->gone) {
-            if (!release_events(m, last)) {
-                return;
-            }
-            model_entry_forget(m, i);
-            x->gone = true;
-            s->moved = x->moved > s->moved ? x->moved : s->moved;
-            x->use_by = x->ends = 0;
-            model_slot_give(&m->member_slots, x->slot);
-            model_user_sync(m, x->user);
-            return;
-        }
+    int member = first_member_to_retire(m, sale);
+    if (member < 0) {
+        s->parked = has_order_in_memory(m, sale, -1);
+        s->retired = !s->parked;
+        return;
     }
-    s->retired = true;
+    if (!release_events(m, last)) {
+        return;
+    }
+    struct model_member *x = &m->members[member];
+    model_entry_forget(m, member);
+    x->retire_rank = 0;
+    if (has_order_in_memory(m, sale, x->user)) {
+        return;
+    }
+    x->gone = true;
+    s->moved = x->moved > s->moved ? x->moved : s->moved;
+    x->use_by = x->ends = 0;
+    model_slot_give(&m->member_slots, x->slot);
+    model_user_sync(m, x->user);
 }
 
 bool model_retire_one(struct model *m)
