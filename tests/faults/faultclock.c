@@ -1,7 +1,7 @@
 /* faultclock: clocks that are wrong on demand, for any program started with
  * LD_PRELOAD=libfaultclock.so.
  *
- * What it owns: clock_gettime, gettimeofday and time, as seen by the program and its libraries.
+ * What it owns: clock_gettime, gettimeofday, time and stat, as seen by the program and its libraries.
  * What it refuses: to change how long anything sleeps (timeouts of poll and of condition variables
  * run by the true clocks, as on a host whose clock was set).
  *
@@ -13,6 +13,7 @@
  *                         ahead, the monotonic clock is not
  *     wall_ppm=-500       and runs faster by so much from now on
  *     monotonic_ppm=10000 so does the monotonic clock
+ *     files=3600000       stat reports modification times that are later by so many ms
  *
  * A rate changes from the moment it is read: no clock jumps by it. Failure modes: no control file:
  * nothing is changed. A word that is none of these ends the process with status 99: a test must not
@@ -25,6 +26,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
@@ -41,7 +43,7 @@ struct error {
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int64_t looked_ns;
-static int64_t wall_ms, suspended_ms;
+static int64_t wall_ms, suspended_ms, files_ms;
 static struct error wall_rate, monotonic_rate;
 
 static int64_t true_ns(clockid_t id)
@@ -75,6 +77,8 @@ static void obey(const char *word, int64_t now_ns)
         wall_ms = value;
     } else if (sscanf(word, "suspended=%lld%c", &value, &end) == 1) {
         suspended_ms = value;
+    } else if (sscanf(word, "files=%lld%c", &value, &end) == 1) {
+        __atomic_store_n(&files_ms, value, __ATOMIC_RELAXED);
     } else if (sscanf(word, "wall_ppm=%lld%c", &value, &end) == 1) {
         set_rate(&wall_rate, value, now_ns);
     } else if (sscanf(word, "monotonic_ppm=%lld%c", &value, &end) == 1) {
@@ -170,4 +174,16 @@ EXPORT time_t time(time_t *to)
         *to = told;
     }
     return told;
+}
+
+EXPORT int stat(const char *restrict path, struct stat *restrict to)
+{
+    (void)told_ns(CLOCK_REALTIME); /* reads the control file */
+    int rv = fstatat(AT_FDCWD, path, to, 0);
+    int64_t shift_ms = __atomic_load_n(&files_ms, __ATOMIC_RELAXED);
+    if (rv == 0 && shift_ms != 0) {
+        int64_t modified_ns = to->st_mtim.tv_sec * NS + to->st_mtim.tv_nsec + shift_ms * 1000000;
+        to->st_mtim = (struct timespec){modified_ns / NS, modified_ns % NS};
+    }
+    return rv;
 }

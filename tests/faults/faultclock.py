@@ -16,7 +16,7 @@ class FaultClock:
         library = pathlib.Path(library).resolve()
         assert library.exists(), f"{library} is not built"
         self.control = pathlib.Path(directory).resolve() / (name + ".clock")
-        self.words = {"wall": 0, "suspended": 0, "wall_ppm": 0, "monotonic_ppm": 0}
+        self.words = {"wall": 0, "suspended": 0, "wall_ppm": 0, "monotonic_ppm": 0, "files": 0}
         self.environment = {
             "LD_PRELOAD": str(library), "FAULTCLOCK_CONTROL": str(self.control),
             # A sanitizer's run time would insist on being loaded first.

@@ -54,6 +54,14 @@ class TheClock(unittest.TestCase):
             self.assert_error(wall, off)
             self.assert_error(monotonic, 0)
 
+    def test_modification_times(self):
+        program = "import os; print(os.stat('.').st_mtime_ns - os.lstat('.').st_mtime_ns)"
+        for off in 0, 3600001, -1:
+            self.clock.set(files=off)
+            shift_ns = subprocess.check_output([sys.executable, "-c", program], cwd=self.directory.name,
+                                               env=self.clock.environment)
+            self.assertEqual(int(shift_ns), off * 1000000)
+
     def test_rates(self):
         self.clock.set(monotonic_ppm=100000)
         self.errors()  # now it has looked
