@@ -1,4 +1,4 @@
 # The suite of a test decides its stage (../README.md). The longest tests have a priority, so that they start first.
-foreach folder : ['cluster', 'postgres', 'gateway', 'shop', 'ctl', 'browser', 'https', 'upgrade', 'setup', 'chaos', 'containers']
+foreach folder : ['cluster', 'postgres', 'gateway', 'shop', 'ctl', 'browser', 'https', 'upgrade', 'setup', 'chaos', 'containers', 'year']
   subdir(folder)
 endforeach
