@@ -72,13 +72,20 @@ static void fail_away(struct recall *x)
     fail(x, &(struct reply){.result = RESULT_ARCHIVED, .order = x->order});
 }
 
+/* The recall whose own command this work is; NULL: it is a client's. */
+static struct recall *recall_of(struct recalls *r, const struct submit_work *work)
+{
+    uintptr_t offset = (uintptr_t)work - (uintptr_t)r->places;
+    return offset < sizeof r->places ? &r->places[offset / sizeof r->places[0]] : NULL;
+}
+
 Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *work,
                                 struct reply *reply)
 {
     const struct group *g = r->group;
     struct recall *x = place_of(r, reply->order);
     bool away = g->archive == NULL && !engine_has_every_order(g->engine);
-    if (work == &x->work || away) {
+    if (recall_of(r, work) != NULL || away) {
         r->figures.away_total += away ? 1 : 0;
         return HOLDFAST__STATUS__STATUS_OK; /* as it is */
     }
@@ -230,8 +237,8 @@ void recalls_turn(struct recalls *r)
 
 bool recalls_answered(struct recalls *r, struct submit_work *work)
 {
-    struct recall *x = container_of(work, struct recall, work);
-    if (x < r->places || x >= r->places + RECALLS_MAX) {
+    struct recall *x = recall_of(r, work);
+    if (x == NULL) {
         return false;
     }
     struct reply reply;

@@ -227,6 +227,9 @@ static void test_totals_of_a_user(void **state)
         assert_int_equal(proposed.command.user_recall.read_index, applied);
         assert_int_equal(proposed.command.user_recall.orders, 2);
         assert_int_equal(proposed.command.user_recall.units, 4);
+        struct reply stale = {.result = RESULT_ARCHIVED}; /* it names no order */
+        assert_int_equal(recalls_answer(f->recalls, proposed.work, &stale),
+                         HOLDFAST__STATUS__STATUS_OK);
         apply(f, round == 1 ? RESULT_ARCHIVED : RESULT_OK, 0);
     }
     assert_int_equal(recalls_figures(f->recalls)->recalled_total, 0);
