@@ -5,8 +5,8 @@
  * last additions. The leftover is the smallest of these figures since the closing, so other sales use up the added units first.
  * When an order of a closed sale releases or takes units, the figures since that closing change as if it had done so then.
  *
- * When the list is full, the two additions that were closest in time become one. A sale that closed between them gains at most
- * the units of the second. */
+ * When the list is full, two additions between which no sale has closed become one, which changes no leftover. If there are none,
+ * the two oldest do, and a sale that closed between them is then limited only by the later ones. */
 #include "engine/sales/leftover.h"
 
 #include "engine/sales/sale.h"
@@ -39,15 +39,23 @@ int64_t leftover_units(const struct engine *e, uint32_t sale, uint32_t part)
     return units;
 }
 
-/* Frees the last place of a full list. */
-static void merge_closest(struct addition additions[static ADDITIONS_MAX])
+static bool is_closing_between(const struct engine *e, const struct addition *first,
+                               const struct addition *second)
 {
-    uint32_t second = 1;
-    for (uint32_t i = 2; i < ADDITIONS_MAX; i++) {
-        if (additions[i].time_ms - additions[i - 1].time_ms <
-            additions[second].time_ms - additions[second - 1].time_ms) {
-            second = i;
+    for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
+        if (is_after_closing(e, sale, second) && !is_after_closing(e, sale, first)) {
+            return true;
         }
+    }
+    return false;
+}
+
+/* Frees the last place of a full list. */
+static void merge_two(const struct engine *e, struct addition additions[static ADDITIONS_MAX])
+{
+    uint32_t second = ADDITIONS_MAX - 1;
+    while (second > 1 && is_closing_between(e, &additions[second - 1], &additions[second])) {
+        second--;
     }
     struct addition *first = &additions[second - 1];
     first->older_units = smaller(first->older_units, additions[second].older_units);
@@ -76,7 +84,7 @@ void leftover_note_addition(struct engine *e, uint32_t part)
         at++;
     }
     if (at == ADDITIONS_MAX) {
-        merge_closest(additions);
+        merge_two(e, additions);
         at--;
     }
     additions[at] =

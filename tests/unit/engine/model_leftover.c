@@ -14,10 +14,16 @@ void model_note_addition(struct model *m, int part)
     if (m->format < 7 || s->never_offered) {
         return;
     }
-    if (s->additions_count == MODEL_ADDITIONS) { /* the two that are closest in time become one */
+    if (s->additions_count ==
+        MODEL_ADDITIONS) { /* the newest two that no closing separates become one */
         int at = 0;
         for (int i = 1; i + 1 < MODEL_ADDITIONS; i++) {
-            at = all[i + 1].time - all[i].time < all[at + 1].time - all[at].time ? i : at;
+            bool separated = false;
+            for (int sale = 0; sale < m->sales_count; sale++) {
+                separated = separated || came_after_closing(m, sale, &all[i]) !=
+                                             came_after_closing(m, sale, &all[i + 1]);
+            }
+            at = separated ? at : i;
         }
         all[at].before = all[at + 1].before < all[at].before ? all[at + 1].before : all[at].before;
         for (int i = at + 1; i + 1 < MODEL_ADDITIONS; i++) {
