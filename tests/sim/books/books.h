@@ -62,7 +62,8 @@ struct sim_books {
     /* Of the exchange whose events are being read: */
     int64_t given_back; /* the value of the old units */
     struct book_line given[BOOK_LINES_MAX];
-    int64_t difference; /* the money that the next event must refund */
+    int64_t difference;          /* the money that the next event must refund */
+    int64_t difference_refunded; /* at most so much of it may have been refunded before */
 };
 
 /* It is a violation if there is none. */

@@ -119,6 +119,8 @@ static void check_credit(struct sim_books *b, struct book_order *o, const struct
                   "its credit is not what the old units were worth");
     b->difference = smaller(worth(expected.surplus, first->goods - first->discounts, first->goods),
                             first->amount - first->refunded);
+    /* Since format 7, what earlier refunds have returned of the price is not refunded again. */
+    b->difference_refunded = b->format >= 7 ? first->refunded : 0;
     books_count(b, REACHED_EXCHANGED_CHEAPER, b->difference > 0);
     books_count(b, REACHED_EXCHANGED_DEARER, o->credit < o->goods);
 }
@@ -126,9 +128,11 @@ static void check_credit(struct sim_books *b, struct book_order *o, const struct
 static void check_difference(struct sim_books *b, const struct event_view *v)
 {
     bool is_it = books_is_refund(v->kind) && str_equal(v->reason, STR_LITERAL("exchange"));
-    BOOKS_REQUIRE(
-        b, b->difference == DIFFERENCE_UNKNOWN || b->difference == (is_it ? v->refund.amount : 0),
-        v->order.id, "the difference of the last exchange was not refunded to the cent");
+    int64_t refund = is_it ? v->refund.amount : 0;
+    bool is_right = refund <= b->difference && refund >= b->difference - b->difference_refunded;
+    BOOKS_REQUIRE(b, b->difference == DIFFERENCE_UNKNOWN || is_right, v->order.id,
+                  "the difference of the last exchange was not refunded to the cent");
+    b->difference_refunded = 0;
     b->difference = 0;
 }
 
