@@ -379,8 +379,6 @@ uint32_t model_pending(const struct model *m);
 enum entry_state model_entry_state(const struct model *m, int member);
 /* Entries of a sale that wait, whatever it offers now. */
 int model_waiting(const struct model *m, int sale);
-/* Something that the sale's members were kept for may be gone. */
-void model_unpark(struct model *m, int sale);
 /* Of two members that wait for the same: a has a turn first. */
 bool model_is_ahead(const struct model *m, int a, int b);
 bool model_user_denied(const struct model *m, int user);
