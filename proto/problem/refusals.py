@@ -433,10 +433,12 @@ STATE = (
                      "correct amount."),
     Problem("ORDER_NOT_CANCELLABLE", 409, "The order can no longer be cancelled", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY),
-            cases={"r->detail == CANCEL_ORDER_CLOSED": Says("The shop is shipping this order, so only the shop can cancel it.")}
+            cases={"r->detail == CANCEL_ORDER_CLOSED":
+                   Says("The shop is shipping this order, so only the shop can cancel it.")}
             | BY_STATUS | {"r->order_status == ORDER_PAID": Says("The order is paid. Refund it instead.")}, result=18,
-            cause="The order is paid or has already ended. From data format 7 on, a user also cannot cancel a free order that the "
-                  "shop has [closed](../guides/exchanges.md#close-an-order-before-you-ship-it). You also get this problem when you retry a successful replacement "
+            cause="The order is paid or has already ended. From data format 7 on, a user also cannot cancel a free order "
+                  "that the shop has [closed](../guides/exchanges.md#close-an-order-before-you-ship-it). You also get this "
+                  "problem when you retry a successful replacement "
                   "or partial cancellation without its idempotency key.",
             solution="Refund a paid order instead. If `replaced_by` is present, continue with that order."),
     Problem("ORDER_NOT_REFUNDABLE", 409, "The order has nothing to refund", Says(ctl=SHOW_ORDER),
