@@ -200,6 +200,10 @@ enum result model_check_stock(struct model *m, const struct model_order *o,
             }
             m->reached[PATH_PARTS_SHARED] +=
                 (int64_t)o->lines[line].quantity * s->takes[part] <= free;
+            m->reached[PATH_LEFTOVER_EXCEEDED] +=
+                o->yields && wanted.of[part] <= held.of[part] + model_available(m, part) &&
+                wanted.of[part] > held.of[part] + model_left_by_sales(m, o, replaced, part) +
+                                      model_allowance(m, o, part);
             m->reached[PATH_PARTS_MISSING] += s->has_parts && m->skus[part].missing > 0;
             m->about_sku = o->lines[line].sku;
             r->line = mention[line];

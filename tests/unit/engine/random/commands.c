@@ -121,6 +121,35 @@ static bool prepare(struct random_commands *r, uint32_t step, struct command *c)
     return true;
 }
 
+/* A sale closes with an empty shelf, new stock arrives, and an expired order of that sale is paid. Random commands rarely come in
+ * this sequence. Returns false if no order has expired. */
+static bool pay_after_delivery(struct random_commands *r)
+{
+    const struct model *m = r->model;
+    const struct model_order *o = m->orders;
+    while (o < m->orders + m->orders_count && (o->gone || o->status != ORDER_EXPIRED)) {
+        o++;
+    }
+    if (o == m->orders + m->orders_count) {
+        return false;
+    }
+    struct str sku = m->skus[m->skus[o->lines[0].sku].parts[0]].id;
+    const enum command_kind kinds[] = {COMMAND_SALE_CLOSE, COMMAND_STOCK_COUNT,
+                                       COMMAND_STOCK_ADJUST, COMMAND_PAYMENT_APPLY};
+    struct command *c = r->step;
+    for (r->step_count = 0; r->step_count < ARRAY_COUNT(kinds); r->step_count++) {
+        generator_command(&r->generator, kinds[r->step_count], &c[r->step_count]);
+    }
+    c[0].sale_control.sale = m->sales[o->sale].now.id;
+    c[1].stock_count.sku = c[2].stock_adjust.sku = sku;
+    c[1].stock_count.counted = c[1].stock_count.unshipped = 0;
+    c[2].stock_adjust.delta = 30;
+    c[3].payment.order = o->id;
+    c[3].payment.amount = o->amount;
+    memcpy(c[3].payment.currency, o->currency, sizeof o->currency);
+    return true;
+}
+
 static void begin_step(struct random_commands *r)
 {
     struct generator *g = &r->generator;
@@ -137,6 +166,10 @@ static void begin_step(struct random_commands *r)
     if (generator_recall(g, archived, first) ||
         generator_recall_user(g, archived, &r->retry, first)) {
         r->step[r->step_count++] = r->retry;
+        return;
+    }
+    if (r->theme == THEME_PAYING && g->format >= 7 && generator_one_in(g, 12) &&
+        pay_after_delivery(r)) {
         return;
     }
     if (r->history_count > 0 && generator_one_in(g, 8)) {
