@@ -95,7 +95,7 @@ struct pool {
     struct name id;
     int64_t free, received;
     int64_t free_before, received_before; /* at the previous observation */
-    uint32_t additions; /* of stock, while order/next-sale was enforced */
+    uint32_t additions;                   /* of stock, while order/next-sale was enforced */
     struct hold {                         /* holds.c */
         uint64_t entry;                   /* 0: none is known */
         int64_t units;                    /* 0: it begins when units come back */

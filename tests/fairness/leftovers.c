@@ -9,10 +9,10 @@
 struct sale_record {
     struct name id;
     bool closed;
-    bool is_bounded;         /* it closed while order/next-sale was enforced */
+    bool is_bounded; /* it closed while order/next-sale was enforced */
     struct leftover {
         int64_t least, most;
-        bool has_addition; /* until staff add stock, all free units are left over */
+        bool has_addition;  /* until staff add stock, all free units are left over */
     } leftovers[POOLS_MAX]; /* as f->pools */
 };
 

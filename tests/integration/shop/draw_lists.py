@@ -83,7 +83,8 @@ def stored(server, url, sale):
 def node_role(server, url):
     """Returns the URL of a role with the documented privileges."""
     reference = (harness.ROOT / "docs/reference/sql-schema.md").read_text(encoding="utf-8")
-    server.sql("CREATE ROLE holdfastd LOGIN;" + re.search(r"GRANT USAGE ON SCHEMA holdfast TO holdfastd;[^`]*", reference)[0], url)
+    grants = re.search(r"GRANT USAGE ON SCHEMA holdfast TO holdfastd;[^`]*", reference)[0]
+    server.sql("CREATE ROLE holdfastd LOGIN;" + grants, url)
     return f"{url} user=holdfastd"
 
 
