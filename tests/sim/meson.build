@@ -14,7 +14,7 @@ sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../
 # 1,600 seeds in slices that may run in parallel, about 2 minutes of processor time in all; every 25th is
 # run twice and compared. A kind of fault that never strikes in a slice fails it:
 # acknowledged events that the database loses while they are in memory are rare, so these slices were chosen.
-first_seeds = {'chain': ['1', '201', '401', '801', '1001'], 'engine': ['201', '401', '521', '801', '921']}
+first_seeds = {'chain': ['1', '201', '401', '801', '1001'], 'engine': ['1041', '401', '521', '801', '921']}
 foreach machine, count : {'chain': '200', 'engine': '120'}
   foreach first : first_seeds[machine]
     test('sim ' + machine + ' seeds from ' + first, sim, timeout: 1800,
