@@ -127,6 +127,7 @@ const struct held_line *line_staying(const struct holding *before, const struct 
 int64_t price_today(const struct engine *e, const struct holding *h, const struct held_line *line)
 {
     struct sale_view sale;
+    CHECK(h != NULL);
     CHECK(engine_get_sale(e, name_str(&h->sale), &sale));
     const struct offer_view *offer = offer_find(&sale, name_str(&line->sku));
     return offer != NULL && strcmp(sale.currency, h->currency) == 0 ? offer->unit_price : -1;

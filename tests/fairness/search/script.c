@@ -47,7 +47,7 @@ static void round_add(struct round *r, const struct step *step)
 
 static void round_add_command(struct round *r, const struct command *c)
 {
-    struct step step;
+    struct step step = {.size = 0};
     step.size = command_encode(c, step.command, sizeof step.command);
     if (step.size > 0) {
         round_add(r, &step);
