@@ -3,6 +3,7 @@
 
 #include "engine/state/derived.h"
 #include "engine/state/waiting.h"
+#include "engine/turns/turn_older.h"
 #include "engine/turns/turns.h"
 
 /* A node sums up its subtrees, and is where its key belongs. */
@@ -75,6 +76,9 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
         (more->has_turns != 0 && !waited) ||
         (more->has_turns != 0) != (e->turns_due.place[sku] != 0)) {
         return "whether somebody waits for a SKU";
+    }
+    if (!format_in_force(e, 6) && more->has_turns != 0 && turn_older_hold_is_empty(e, sku)) {
+        return NULL;
     }
     bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
     struct turn next = turns_find(e, sku);

@@ -113,3 +113,16 @@ void turn_older_note_holds(struct engine *e, uint32_t part, uint32_t kept_for)
         }
     }
 }
+
+bool turn_older_hold_is_empty(const struct engine *e, uint32_t part)
+{
+    for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0;) {
+        const struct entry_hold *h = entry_hold_at(e, first_of_sale(e, part, sale, ALL_UNITS));
+        int64_t ends_ms = h->since_ms + (int64_t)sale_settings_at(e, sale)->line_hold_ms;
+        if (h->state == HOLD_RUNNING && free_for_sale(e, part, sale) <= 0 &&
+            sku_more_at(e, part)->turns_ms <= ends_ms) {
+            return true;
+        }
+    }
+    return false;
+}
