@@ -8,15 +8,25 @@
  * change. Since format 6, a buyer's own exchange for units that cost more than was paid must
  * replace one SKU with one other and yield no more parts, because cheap SKUs could hide a gain.
  *
- * Since format 7, a buyer gets more parts only for money that the order still holds: not for a discount, and not for money that
- * was refunded. A refund does not say what it was for. It therefore lowers the credit for the units only as far as their price
- * has fallen, so that a goodwill refund spoils no exchange for as many units. */
+ * Since format 7, a buyer gets more units only for money that the order still holds: not for a discount, and not for money that
+ * was refunded. A refund does not say what it was for. It counts against the units as far as their price has fallen, and beyond
+ * that as returned charges or goodwill, which spoil no exchange for as many units. */
 #include "engine/orders/exchange_price.h"
 
 #include "engine/orders/order_extras.h"
 #include "engine/orders/refund_plan.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
+
+static int64_t larger(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+static int64_t smaller(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
 
 const struct order_line *exchange_held_line(const struct order_request *q, uint32_t sku)
 {
@@ -47,6 +57,7 @@ struct side {
     int64_t price_today;       /* at the sale's present prices */
     int64_t lower_price;       /* each unit at the lower of these two */
     int64_t parts, free_parts; /* a pack of three has three; the free ones cost nothing */
+    int64_t pack_size;         /* the most that one unit has of one part */
     bool is_on_offer;
 };
 
@@ -70,8 +81,10 @@ static struct side sum_side(const struct engine *e, const struct order_request *
         side.price_today += offer != NULL ? offer->unit_price * (int64_t)units : 0;
         side.is_on_offer = side.is_on_offer && (offer != NULL || units == 0);
         side.lower_price += lower_unit_price(e, q, l) * (int64_t)units;
-        for (uint32_t i = 0; i < sku_parts_count(e, l->sku); i++) {
-            int64_t parts = (int64_t)units * sku_part(e, l->sku, i).quantity;
+        for (uint32_t i = 0; units > 0 && i < sku_parts_count(e, l->sku); i++) {
+            int64_t pack_size = sku_part(e, l->sku, i).quantity;
+            int64_t parts = units * pack_size;
+            side.pack_size = larger(side.pack_size, pack_size);
             side.parts += parts;
             side.free_parts += lower_unit_price(e, q, l) == 0 ? parts : 0;
         }
@@ -131,44 +144,46 @@ static void take_over_prices(const struct engine *e, struct order_request *q, st
     }
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* What was paid for units of the old order that have this price. */
 static int64_t value_of(const struct engine *e, const struct exchange *x, int64_t price)
 {
     return order_paid_for(e, x->money, order_credit_for(e, x->old, price));
 }
 
-/* The money that the order still holds for the units that it gives up, once those that stay are paid for. */
-static int64_t money_held_for(const struct engine *e, const struct exchange *x, struct side given)
+/* The money that the order still holds, once the units that stay are paid for. */
+static int64_t money_left(const struct engine *e, const struct exchange *x)
 {
     const struct order_request *q = &x->q;
     int64_t staying = 0;
     for (const struct order_line *l = q->held; l < q->held + q->held_count; l++) {
         staying += lower_unit_price(e, q, l) * (int64_t)units_staying(e, q, l->sku);
     }
-    int64_t held = order_money_held(e, x->money) - value_of(e, x, staying);
-    int64_t paid = value_of(e, x, given.price);
-    return held < paid ? larger(held, 0) : paid;
+    return larger(order_money_held(e, x->money) - value_of(e, x, staying), 0);
+}
+
+/* More units or larger packs. One kit for one article is no gain, although it has more parts. */
+static bool is_gain(struct side given, struct side taken)
+{
+    return taken.parts > given.parts &&
+           (taken.units > given.units || taken.pack_size > given.pack_size);
 }
 
 /* Counts what refunds and discounts leave unpaid of the new units. */
 static void count_money(const struct engine *e, struct exchange *x, struct side given,
                         struct side taken, bool costs_the_same)
 {
-    int64_t held = money_held_for(e, x, given);
-    int64_t worth = larger(held, value_of(e, x, given.lower_price));
+    int64_t paid = value_of(e, x, given.price);
+    int64_t left = money_left(e, x);
+    int64_t left_for_goods = smaller(left - order_charges(e, x->money), paid);
+    int64_t worth = larger(left_for_goods, value_of(e, x, given.lower_price));
     int64_t unpaid = 0;
-    x->refunded = value_of(e, x, given.price) - worth;
-    if (x->by_buyer && taken.parts > given.parts) {
-        unpaid = taken.price_today - held;
+    x->refunded = paid - worth;
+    if (x->by_buyer && is_gain(given, taken)) {
+        unpaid = taken.price_today - smaller(worth, left);
     } else if (x->refunded > 0 && !costs_the_same) {
         /* Discounts and waivers move to the new units, as far as the price of the old ones goes. */
         unpaid = larger(taken.price - given.price, 0) +
-                 value_of(e, x, taken.price < given.price ? taken.price : given.price) - worth;
+                 value_of(e, x, smaller(taken.price, given.price)) - worth;
     }
     x->profit = larger(x->profit, unpaid);
     if (x->command->order_exchange.waive_difference) {

@@ -247,29 +247,43 @@ static bool offers_part(const struct engine *e, uint32_t sale, uint32_t part)
     return false;
 }
 
-/* How much more a sale charges for these order lines than their own prices. */
+/* How much more a sale charges for these order lines than their own prices. One that is cheaper there offsets nothing. */
 static int64_t markup_of(const struct engine *e, uint32_t sale, const struct order_line *lines,
                          uint32_t count)
 {
     int64_t markup = 0;
     for (const struct order_line *l = lines; l < lines + count; l++) {
         const struct offer *offer = sale_offer(e, sale, l->sku);
-        markup += offer != NULL ? (offer->unit_price - l->unit_price) * (int64_t)l->quantity : 0;
+        if (offer != NULL && offer->unit_price > l->unit_price) {
+            markup += (offer->unit_price - l->unit_price) * (int64_t)l->quantity;
+        }
     }
     return markup;
+}
+
+/* Whether anybody could buy from this sale what the request takes of a part, and for no more money. */
+static bool sells_the_same(const struct engine *e, uint32_t sale, const struct order_request *q,
+                           uint32_t part)
+{
+    if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale) ||
+        memcmp(sale_at(e, sale)->currency, order_at(e, q->rest_of)->currency, CURRENCY_SIZE) != 0) {
+        return false;
+    }
+    for (const struct order_line *l = q->line; l < q->line + q->count; l++) {
+        if (sku_part_quantity(e, l->sku, part) > 0 && sale_offer(e, sale, l->sku) == NULL) {
+            return false;
+        }
+    }
+    return markup_of(e, sale, q->line, q->count) <= markup_of(e, sale, q->held, q->held_count);
 }
 
 /* Whether a real sale of the part is still to come, or sells it on terms that this request would bypass. */
 static bool is_claimed(const struct engine *e, const struct order_request *q, uint32_t part)
 {
     for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        if (sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED ||
-            sale_is_draft(e, sale) || sale_more_at(e, sale)->rehearsal != 0 ||
-            !offers_part(e, sale, part)) {
-            continue;
-        }
-        if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale) ||
-            markup_of(e, sale, q->line, q->count) > markup_of(e, sale, q->held, q->held_count)) {
+        bool is_real = !sale_is_draft(e, sale) && sale_more_at(e, sale)->rehearsal == 0;
+        if (sale_phase_at(sale_at(e, sale), e->root->time_ms) != SALE_CLOSED && is_real &&
+            offers_part(e, sale, part) && !sells_the_same(e, sale, q, part)) {
             return true;
         }
     }

@@ -96,7 +96,8 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
 {
     const struct order *o = order_at(e, slot);
     const struct member *m = member_at(e, o->member);
-    struct order_request q = {.sale = m->sale, .user = m->user, .member = o->member};
+    struct order_request q = {
+        .sale = m->sale, .user = m->user, .member = o->member, .rest_of = slot};
     q.count = order_lines(e, o, q.line);
     q.units = lines_units(q.line, q.count);
     if (q.units > UINT32_MAX - m->units) {

@@ -141,35 +141,33 @@ static bool sells_to_anybody(const struct engine *e, const struct sale_view *sal
 
 enum claim { CLAIM_NONE, CLAIM_POSSIBLE, CLAIM_CERTAIN };
 
-/* An open sale claims units that it sells for more. The checker compares prices only for a late payment of one order line. */
-static enum claim claim_of_offer(const struct fairness *f, const struct sale_view *sale,
-                                 const struct offer_view *offer, const struct holding *order)
+/* An open sale claims units that it sells only in other SKUs, in another currency, or for more. The checker decides that only for
+ * a late payment of one order line. */
+static enum claim claim_of_open_sale(const struct fairness *f, const struct sale_view *sale,
+                                     const struct holding *order)
 {
-    if (!sells_to_anybody(f->engine, sale)) {
-        return CLAIM_CERTAIN;
-    }
-    const struct held_line *line = holding_find(order, offer->sku);
-    if (f->command.kind == COMMAND_ORDER_EXCHANGE || order->count != 1 || line == NULL ||
-        strcmp(sale->currency, order->currency) != 0) {
+    if (f->command.kind == COMMAND_ORDER_EXCHANGE || order->count != 1) {
         return CLAIM_POSSIBLE;
     }
-    return offer->unit_price > line->unit_price ? CLAIM_CERTAIN : CLAIM_NONE;
+    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
+        if (holding_find(order, o->sku) != NULL && o->unit_price <= order->lines[0].unit_price &&
+            strcmp(sale->currency, order->currency) == 0) {
+            return CLAIM_NONE;
+        }
+    }
+    return CLAIM_CERTAIN;
 }
 
-/* If several offers of a sale share the pool and their claims differ, its claim is only possible. */
 static enum claim claim_of_sale(const struct fairness *f, const struct sale_view *sale,
                                 const struct holding *order, struct str pool)
 {
-    enum claim claim = CLAIM_NONE;
-    bool is_first = true;
     for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
         if (offer_has_pool(f->engine, o, pool)) {
-            enum claim next = claim_of_offer(f, sale, o, order);
-            claim = is_first || next == claim ? next : CLAIM_POSSIBLE;
-            is_first = false;
+            return sells_to_anybody(f->engine, sale) ? claim_of_open_sale(f, sale, order)
+                                                     : CLAIM_CERTAIN;
         }
     }
-    return claim;
+    return CLAIM_NONE;
 }
 
 static enum claim strongest_claim(const struct fairness *f, const struct holding *order,

@@ -50,6 +50,30 @@ static struct trade read_trade(const struct fairness *f, const struct holding *a
     return t;
 }
 
+/* The most that one unit has of one part, among the order lines that the other order lacks or has fewer of. */
+static int64_t largest_new_pack(const struct fairness *f, const struct holding *h,
+                                const struct holding *other)
+{
+    int64_t largest = 0;
+    for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
+        struct sku_parts parts = parts_read(f->engine, name_str(&l->sku));
+        for (uint32_t i = 0; line_staying(other, l) == NULL && i < parts.count; i++) {
+            largest = larger(largest, parts.items[i].quantity);
+        }
+    }
+    return largest;
+}
+
+/* One kit for one article is no gain, unless the kit is a larger pack than any that the order had. */
+static bool gains_units(const struct fairness *f, const struct holding *after)
+{
+    static const struct holding nothing;
+    const struct holding *before = &f->before;
+    return holding_parts(f->engine, after) > holding_parts(f->engine, before) &&
+           (holding_units(after) > holding_units(before) ||
+            largest_new_pack(f, after, before) > largest_new_pack(f, before, &nothing));
+}
+
 void money_check_exchange(struct fairness *f, const struct holding *after, int64_t refunded)
 {
     struct holding money;
@@ -59,11 +83,14 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
     /* What the shop holds, beyond the value of the units that stay. */
     double held = (double)(money.amount - money.refunded + refunded) - share * (double)t.staying;
     held = held > 0 ? held : 0;
+    /* Charges such as tax do not make up for a price cut that was refunded. */
+    double worth = held - (double)money.charges;
+    worth = worth > share * (double)t.given ? worth : share * (double)t.given;
 
-    if (command_is_of_user(&f->command) &&
-        holding_parts(f->engine, after) > holding_parts(f->engine, &f->before)) {
+    if (command_is_of_user(&f->command) && gains_units(f, after)) {
         double paid = share * (double)t.given_ordered;
         paid = held < paid ? held : paid;
+        paid = worth < paid ? worth : paid;
         require(f, VALUE_HELD_MONEY, (double)t.taken <= paid + ROUNDING,
                 "an exchange yields more units for %" PRId64 ", and the shop holds %.0f", t.taken,
                 paid);
@@ -71,10 +98,8 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
     bool is_even = t.taken == t.given_today && refunded == 0;
     if (!f->command.order_exchange.waive_difference && !is_even) {
         double gets = share * (double)smaller(t.taken, t.given_ordered) + (double)refunded;
-        double gives = share * (double)t.given;
-        require(f, VALUE_REFUNDED_MONEY, gets <= (held > gives ? held : gives) + ROUNDING,
-                "an exchange yields %.0f for units worth %.0f, and the shop holds %.0f", gets,
-                gives, held);
+        require(f, VALUE_REFUNDED_MONEY, gets <= worth + ROUNDING,
+                "an exchange yields %.0f for units worth %.0f", gets, worth);
     }
 }
 

@@ -271,6 +271,26 @@ struct money {
     int64_t unpaid;   /* of the new units */
 };
 
+static uint32_t largest_pack(const struct model *m, const struct model_order *o)
+{
+    uint32_t largest = 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        const uint32_t *takes = m->skus[o->lines[i].sku].takes;
+        for (int part = 0; part < m->skus_count && o->lines[i].quantity > o->lines[i].refunded;
+             part++) {
+            largest = takes[part] > largest ? takes[part] : largest;
+        }
+    }
+    return largest;
+}
+
+static bool gains_units(const struct model *m, const struct model_order both[static 2])
+{
+    return count_parts(m, &both[1], false) > count_parts(m, &both[0], false) &&
+           (model_order_units(&both[1]) > model_order_units(&both[0]) ||
+            largest_pack(m, &both[1]) > largest_pack(m, &both[0]));
+}
+
 static struct money count_money(const struct model *m, const struct exchange *x)
 {
     struct model_order both[2];
@@ -283,12 +303,15 @@ static struct money count_money(const struct model *m, const struct exchange *x)
     int64_t paid = value_of(m, x, given);
     int64_t staying = lower_sum(m, &m->orders[x->old]) - lower_sum(m, &both[0]);
     int64_t held = first->amount - first->refunded - value_of(m, x, staying);
-    held = held < 0 ? 0 : held > paid ? paid : held;
+    int64_t for_goods = held;
+    for (uint32_t i = 0; i < first->extras.count; i++) {
+        for_goods -= first->extras.items[i].amount > 0 ? first->extras.items[i].amount : 0;
+    }
     int64_t worth = value_of(m, x, lower_sum(m, &both[0]));
-    worth = held > worth ? held : worth;
+    worth = for_goods > paid ? paid : for_goods > worth ? for_goods : worth;
     struct money money = {paid - worth, 0};
-    if (x->by_buyer && count_parts(m, &both[1], false) > count_parts(m, &both[0], false)) {
-        money.unpaid = taken - held;
+    if (x->by_buyer && gains_units(m, both)) {
+        money.unpaid = taken - (held < 0 ? 0 : held < worth ? held : worth);
     } else if (money.refunded > 0 && taken != price_of(m, &both[0], true)) {
         money.unpaid =
             taken > given ? taken - given + money.refunded : value_of(m, x, taken) - worth;
@@ -511,7 +534,11 @@ enum result model_order_exchange(struct model *m, const struct command *c, struc
         return refusal;
     }
     const struct model_units gone = units_gone(m, &x);
-    if ((refusal = model_check_stock(m, &x.next, gone.count > 0 ? &x.kept : &m->orders[old],
+    struct exchange priced = x; /* the claims of other sales depend on the final prices */
+    if (is_even(m, &x)) {
+        take_over_prices(m, &priced);
+    }
+    if ((refusal = model_check_stock(m, &priced.next, gone.count > 0 ? &x.kept : &m->orders[old],
                                      x.mention, r)) != RESULT_OK ||
         (refusal = check_price(m, &x, r)) != RESULT_OK ||
         (refusal = model_check_room(m, &x.next, r)) != RESULT_OK) {

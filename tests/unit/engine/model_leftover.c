@@ -63,7 +63,7 @@ static int64_t markup(const struct model *m, int sale, const struct model_order 
     int64_t sum = 0;
     for (uint32_t i = 0; o != NULL && i < o->lines_count; i++) {
         int offer = model_offer_of(m, sale, o->lines[i].sku);
-        if (offer >= 0) {
+        if (offer >= 0 && m->sales[sale].now.offers[offer].unit_price > o->lines[i].price) {
             sum += (m->sales[sale].now.offers[offer].unit_price - o->lines[i].price) *
                    (o->lines[i].quantity - o->lines[i].refunded);
         }
@@ -81,6 +81,13 @@ static bool claims(const struct model *m, int sale, int part, const struct model
     }
     if (!offers || d->draft || d->rehearsal || model_phase(m, sale) == SALE_CLOSED) {
         return false;
+    }
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        if (m->skus[o->lines[i].sku].takes[part] > 0 &&
+            (model_offer_of(m, sale, o->lines[i].sku) < 0 ||
+             strcmp(d->currency, o->currency) != 0)) {
+            return true;
+        }
     }
     bool is_for_all =
         !d->eligibility_required || (d->open_to_all_ms != 0 && m->time >= d->open_to_all_ms);
