@@ -122,19 +122,20 @@ struct rank_sum waiting_from(const struct engine *e, struct rank_key position)
 }
 
 static uint64_t units_of_queue(const struct engine *e, uint32_t sku, uint32_t sale,
-                               int64_t units_max)
+                               int64_t units_max, uint64_t enough)
 {
     return rank_tree_units(&e->turns, waiting_queue(sku, sale), waiting_queue(sku, sale + 1),
-                           units_max < UINT32_MAX ? (uint32_t)units_max : UINT32_MAX);
+                           units_max < UINT32_MAX ? (uint32_t)units_max : UINT32_MAX, enough);
 }
 
-uint64_t waiting_units(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units_max)
+uint64_t waiting_units(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units_max,
+                       uint64_t enough)
 {
     if (units_max <= 0) {
         return 0;
     }
-    return units_of_queue(e, sku, sale, units_max) +
-           units_of_queue(e, UNRANKED + sku, sale, units_max);
+    uint64_t ranked = units_of_queue(e, sku, sale, units_max, enough);
+    return ranked + units_of_queue(e, UNRANKED + sku, sale, units_max, enough - ranked);
 }
 
 uint32_t waiting_earlier(const struct engine *e, uint32_t a, uint32_t b)

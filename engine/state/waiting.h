@@ -34,8 +34,10 @@ uint32_t waiting_first(const struct engine *e, struct rank_key from, int64_t uni
 /* The entries of a queue before this position, and from it on. */
 struct rank_sum waiting_before(const struct engine *e, struct rank_key position);
 struct rank_sum waiting_from(const struct engine *e, struct rank_key position);
-/* The units that the entries for a SKU in a sale want, with or without a rank, if each wants at most units_max. */
-uint64_t waiting_units(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units_max);
+/* The units that the entries for a SKU in a sale want, with or without a rank, if each wants at most units_max.
+ * It counts up to `enough`. */
+uint64_t waiting_units(const struct engine *e, uint32_t sku, uint32_t sale, int64_t units_max,
+                       uint64_t enough);
 /* Of two members, the one that has its turn first. Either can be 0. */
 uint32_t waiting_earlier(const struct engine *e, uint32_t a, uint32_t b);
 

@@ -146,33 +146,39 @@ struct rank_sum rank_tree_before(const struct rank_tree *t, struct rank_key key)
     return sum;
 }
 
+struct units_search {
+    uint32_t quantity_max;
+    uint64_t enough, found;
+};
+
 /* from, to: NULL if the whole subtree is within that bound. */
-static uint64_t sum_units(const struct rank_tree *t, uint32_t at, const struct rank_key *from,
-                          const struct rank_key *to, uint32_t quantity_max)
+static void sum_units(const struct rank_tree *t, uint32_t at, const struct rank_key *from,
+                      const struct rank_key *to, struct units_search *s)
 {
     const struct rank_node *n = &t->nodes[at];
     RANK_TREE_VISIT();
-    if (at == 0 || n->least > quantity_max) {
-        return 0;
+    if (at == 0 || n->least > s->quantity_max || s->found >= s->enough) {
+        return;
     }
-    if (from == NULL && to == NULL && n->most <= quantity_max) {
-        return n->units;
+    if (from == NULL && to == NULL && n->most <= s->quantity_max) {
+        s->found += n->units;
+    } else if (from != NULL && rank_key_is_before(&n->key, from)) {
+        sum_units(t, n->right, from, to, s);
+    } else if (to != NULL && !rank_key_is_before(&n->key, to)) {
+        sum_units(t, n->left, from, to, s);
+    } else {
+        s->found += n->quantity <= s->quantity_max ? n->quantity : 0;
+        sum_units(t, n->left, from, NULL, s);
+        sum_units(t, n->right, NULL, to, s);
     }
-    if (from != NULL && rank_key_is_before(&n->key, from)) {
-        return sum_units(t, n->right, from, to, quantity_max);
-    }
-    if (to != NULL && !rank_key_is_before(&n->key, to)) {
-        return sum_units(t, n->left, from, to, quantity_max);
-    }
-    return sum_units(t, n->left, from, NULL, quantity_max) +
-           (n->quantity <= quantity_max ? n->quantity : 0) +
-           sum_units(t, n->right, NULL, to, quantity_max);
 }
 
 uint64_t rank_tree_units(const struct rank_tree *t, struct rank_key from, struct rank_key to,
-                         uint32_t quantity_max)
+                         uint32_t quantity_max, uint64_t enough)
 {
-    return sum_units(t, t->root, &from, &to, quantity_max);
+    struct units_search s = {.quantity_max = quantity_max, .enough = enough};
+    sum_units(t, t->root, &from, &to, &s);
+    return s.found < enough ? s.found : enough;
 }
 
 /* The first of a subtree; from: NULL, or only at or behind it. Only along the path to `from` can the

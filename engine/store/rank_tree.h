@@ -47,10 +47,10 @@ struct rank_sum {
     uint64_t units;
 };
 struct rank_sum rank_tree_before(const struct rank_tree *t, struct rank_key key);
-/* The units of the entries from one key up to another that have no more than quantity_max. It takes O(log n) for each entry
- * of the smaller group: those above that quantity, or the others. */
+/* The units of the entries from one key up to another that have no more than quantity_max, or `enough` if that is less. It
+ * takes O(log n) for each larger entry that it skips or for each entry that it counts, whichever are fewer. */
 uint64_t rank_tree_units(const struct rank_tree *t, struct rank_key from, struct rank_key to,
-                         uint32_t quantity_max);
+                         uint32_t quantity_max, uint64_t enough);
 /* The first slot at or behind `from` with no more than quantity_max; 0: none. */
 uint32_t rank_tree_first(const struct rank_tree *t, struct rank_key from, uint32_t quantity_max);
 /* The slot that has `before` others before it; 0: there are not so many. */

@@ -277,7 +277,10 @@ static int64_t units_in_queue(const struct engine *e, uint32_t part, uint32_t sk
     if (!rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES) && first_fillable(e, sku, sale) != 0) {
         units_max = UINT32_MAX;
     }
-    return (int64_t)waiting_units(e, sku, sale, units_max) * sku_part_quantity(e, sku, part);
+    int64_t available = sku_at(e, part)->available;
+    uint64_t enough = available > 0 ? (uint64_t)available : 1;
+    return (int64_t)waiting_units(e, sku, sale, units_max, enough) *
+           sku_part_quantity(e, sku, part);
 }
 
 static int64_t units_in_draw(const struct engine *e, uint32_t part, uint32_t sale)

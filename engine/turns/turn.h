@@ -22,7 +22,8 @@ static inline int64_t turn_spare(struct turn t, int64_t free)
 struct turn turn_find(const struct engine *e, uint32_t part);
 /* Whether an entry of this sale could have its turn if the sale were open. */
 bool turn_is_owed(const struct engine *e, uint32_t sale);
-/* The units of a part that entries wait for in sales that have not ended, including draws that are not drawn yet. */
+/* The units of a part that entries wait for in sales that have not ended, including draws that are not drawn yet.
+ * If they want more than is available, the result may be any positive number from the available units up. */
 int64_t turn_units_awaited(const struct engine *e, uint32_t part);
 
 #endif

@@ -75,7 +75,8 @@ static void compare(const struct rank_tree *t, const struct item *items, const s
     struct rank_sum is = rank_tree_before(t, *key);
     assert_true(is.count == sum.count && is.units == sum.units);
     assert_int_equal(rank_tree_first(t, *key, quantity_max), first_slot);
-    assert_int_equal(rank_tree_units(t, *key, end, quantity_max), small_units);
+    assert_int_equal(rank_tree_units(t, *key, end, quantity_max, UINT64_MAX), small_units);
+    assert_int_equal(rank_tree_units(t, *key, end, quantity_max, small_units / 2), small_units / 2);
 }
 
 static void test_tree_is_as_a_list(void **state)
@@ -109,7 +110,7 @@ static void test_tree_is_as_a_list(void **state)
     memory_release(&m);
 }
 
-/* What one user costs who enters, asks for the place, and has a turn: nodes visited, on average. */
+/* What one user costs who enters, asks for the place, swaps a size, and has a turn: nodes visited, on average. */
 static double cost(uint32_t entries)
 {
     struct memory m = {NULL, 0};
@@ -124,6 +125,7 @@ static double cost(uint32_t entries)
         rank_tree_insert(&t, (struct rank_key){1, 1, i, prng_next(&p), i}, 2);
         uint32_t somebody = 1 + (uint32_t)prng_below(&p, entries);
         rank_tree_before(&t, (struct rank_key){1, 1, somebody, 0, 0});
+        rank_tree_units(&t, (struct rank_key){.sku = 1}, (struct rank_key){.sku = 2}, 3, 3);
         uint32_t next = rank_tree_first(&t, (struct rank_key){.sku = 1, .sale = 1}, i % 2 + 1);
         rank_tree_remove(&t, next != 0 ? next : i);
     }
