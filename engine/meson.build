@@ -11,7 +11,7 @@ engine_sources = files(
   'orders/order_place.c', 'orders/order_recall.c', 'orders/order_refund.c', 'orders/order_replace.c', 'orders/order_restock.c',
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',
   'orders/demand.c', 'orders/exchange_price.c', 'orders/gate.c',
-  'orders/order_exchange.c', 'orders/order_extras.c', 'orders/refund_plan.c',
+  'orders/order_exchange.c', 'orders/order_extras.c', 'orders/refund_plan.c', 'orders/unit_worth.c',
   'payments/payment.c', 'payments/payment_part.c', 'payments/payment_refund.c', 'payments/payment_regain.c',
   'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c',

@@ -11,7 +11,7 @@
 /* clang-format off */
 #define FORMAT_RULES(RULE) \
     /*   name                       format, behaviour in older formats */ \
-    RULE(ONLY_HELD_MONEY_BUYS,      7, "refunded money and discounts buy more in an exchange") \
+    RULE(ONLY_HELD_MONEY_BUYS,      7, "refunds and discounts buy more in an exchange, and a return repeats a refunded price cut") \
     RULE(LIMITS_OUTLAST_RETENTION,  7, "orders that have left memory do not count against the limits per user") \
     RULE(REPLACEMENT_KEEPS_VERSION, 7, "a replacement accepts the extras of an outdated checkout") \
     RULE(PAUSE_KEEPS_HOLDS,         7, "a pause ends the holds of a waiting line") \

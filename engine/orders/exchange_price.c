@@ -9,12 +9,11 @@
  * replace one SKU with one other and yield no more parts, because cheap SKUs could hide a gain.
  *
  * Since format 7, a buyer gets more units only for money that the order still holds: not for a discount, and not for money that
- * was refunded. A refund does not say what it was for. It counts against the units as far as their price has fallen, and beyond
- * that as returned charges or goodwill, which spoil no exchange for as many units. */
+ * was refunded. Goodwill spoils no exchange for as many units (unit_worth.c). */
 #include "engine/orders/exchange_price.h"
 
 #include "engine/orders/order_extras.h"
-#include "engine/orders/refund_plan.h"
+#include "engine/orders/unit_worth.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 
@@ -55,19 +54,10 @@ struct side {
     uint32_t units;
     int64_t price;
     int64_t price_today;       /* at the sale's present prices */
-    int64_t lower_price;       /* each unit at the lower of these two */
     int64_t parts, free_parts; /* a pack of three has three; the free ones cost nothing */
     int64_t pack_size;         /* the most that one unit has of one part */
     bool is_on_offer;
 };
-
-static int64_t lower_unit_price(const struct engine *e, const struct order_request *q,
-                                const struct order_line *l)
-{
-    const struct offer *offer =
-        order_has_sale_currency(e, q->replaced) ? sale_offer(e, q->sale, l->sku) : NULL;
-    return offer != NULL && offer->unit_price < l->unit_price ? offer->unit_price : l->unit_price;
-}
 
 static struct side sum_side(const struct engine *e, const struct order_request *q,
                             const struct order_line *lines, uint32_t count)
@@ -80,13 +70,12 @@ static struct side sum_side(const struct engine *e, const struct order_request *
         side.price += l->unit_price * (int64_t)units;
         side.price_today += offer != NULL ? offer->unit_price * (int64_t)units : 0;
         side.is_on_offer = side.is_on_offer && (offer != NULL || units == 0);
-        side.lower_price += lower_unit_price(e, q, l) * (int64_t)units;
         for (uint32_t i = 0; units > 0 && i < sku_parts_count(e, l->sku); i++) {
             int64_t pack_size = sku_part(e, l->sku, i).quantity;
             int64_t parts = units * pack_size;
             side.pack_size = larger(side.pack_size, pack_size);
             side.parts += parts;
-            side.free_parts += lower_unit_price(e, q, l) == 0 ? parts : 0;
+            side.free_parts += order_lower_price(e, q->replaced, l) == 0 ? parts : 0;
         }
     }
     return side;
@@ -144,23 +133,6 @@ static void take_over_prices(const struct engine *e, struct order_request *q, st
     }
 }
 
-/* What was paid for units of the old order that have this price. */
-static int64_t value_of(const struct engine *e, const struct exchange *x, int64_t price)
-{
-    return order_paid_for(e, x->money, order_credit_for(e, x->old, price));
-}
-
-/* The money that the order still holds, once the units that stay are paid for. */
-static int64_t money_left(const struct engine *e, const struct exchange *x)
-{
-    const struct order_request *q = &x->q;
-    int64_t staying = 0;
-    for (const struct order_line *l = q->held; l < q->held + q->held_count; l++) {
-        staying += lower_unit_price(e, q, l) * (int64_t)units_staying(e, q, l->sku);
-    }
-    return larger(order_money_held(e, x->money) - value_of(e, x, staying), 0);
-}
-
 /* More units or larger packs. One kit for one article is no gain, although it has more parts. */
 static bool is_gain(struct side given, struct side taken)
 {
@@ -172,18 +144,20 @@ static bool is_gain(struct side given, struct side taken)
 static void count_money(const struct engine *e, struct exchange *x, struct side given,
                         struct side taken, bool costs_the_same)
 {
-    int64_t paid = value_of(e, x, given.price);
-    int64_t left = money_left(e, x);
-    int64_t left_for_goods = smaller(left - order_charges(e, x->money), paid);
-    int64_t worth = larger(left_for_goods, value_of(e, x, given.lower_price));
+    const struct order_pair pair = {.money = x->money, .units = x->old};
+    uint32_t units[ORDER_LINES_MAX] = {0};
+    for (uint32_t i = 0; i < x->q.held_count; i++) {
+        units[i] = x->q.held[i].quantity - units_staying(e, &x->q, x->q.held[i].sku);
+    }
+    const struct unit_worth worth = unit_worth_of(e, pair, units);
     int64_t unpaid = 0;
-    x->refunded = paid - worth;
+    x->refunded = worth.paid - worth.unrefunded;
     if (x->by_buyer && is_gain(given, taken)) {
-        unpaid = taken.price_today - smaller(worth, left);
+        unpaid = taken.price_today - smaller(worth.unrefunded, worth.money_left);
     } else if (x->refunded > 0 && !costs_the_same) {
         /* Discounts and waivers move to the new units, as far as the price of the old ones goes. */
         unpaid = larger(taken.price - given.price, 0) +
-                 value_of(e, x, smaller(taken.price, given.price)) - worth;
+                 order_pair_paid_for(e, pair, smaller(taken.price, given.price)) - worth.unrefunded;
     }
     x->profit = larger(x->profit, unpaid);
     if (x->command->order_exchange.waive_difference) {

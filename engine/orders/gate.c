@@ -30,7 +30,7 @@ enum gate_rule {
     TURNS = 32,     /* entries that fit come first, and so do their holds */
     AWAITED =
         64, /* it leaves enough for all entries, also in sales that are not open yet; since format 6 */
-    NEXT_SALE = 128, /* after its sale has closed, it leaves the added units to the next sale */
+    NEXT_SALE = 128, /* once its sale has stopped, it leaves the added units to the next sale */
 };
 
 /* The sale is open for it, so it competes as any order does. */
@@ -236,17 +236,6 @@ bool gate_is_open(const struct engine *e, const struct order_request *q)
 
 /* ---- the claims of other sales ---- */
 
-static bool offers_part(const struct engine *e, uint32_t sale, uint32_t part)
-{
-    const struct sale *s = sale_at(e, sale);
-    for (uint32_t i = 0; i < s->offers_count; i++) {
-        if (sku_part_quantity(e, s->offer_skus[i], part) > 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* How much more a sale charges for these order lines than their own prices. One that is cheaper there offsets nothing. */
 static int64_t markup_of(const struct engine *e, uint32_t sale, const struct order_line *lines,
                          uint32_t count)
@@ -261,33 +250,41 @@ static int64_t markup_of(const struct engine *e, uint32_t sale, const struct ord
     return markup;
 }
 
-/* Whether anybody could buy from this sale what the request takes of a part, and for no more money. */
+/* Whether the user could order what the request takes of a part in this open sale, and for no more money. */
 static bool sells_the_same(const struct engine *e, uint32_t sale, const struct order_request *q,
                            uint32_t part)
 {
-    if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale) ||
+    if (is_denied(e, q) ||
         memcmp(sale_at(e, sale)->currency, order_at(e, q->rest_of)->currency, CURRENCY_SIZE) != 0) {
         return false;
     }
     for (const struct order_line *l = q->line; l < q->line + q->count; l++) {
-        if (sku_part_quantity(e, l->sku, part) > 0 && sale_offer(e, sale, l->sku) == NULL) {
+        if (sku_part_quantity(e, l->sku, part) > 0 &&
+            l->quantity > sale_quantity_max(e, sale, l->sku)) {
             return false;
         }
     }
     return markup_of(e, sale, q->line, q->count) <= markup_of(e, sale, q->held, q->held_count);
 }
 
-/* Whether a real sale of the part is still to come, or sells it on terms that this request would bypass. */
+/* Whether a real sale of the part is still to come or is not for everybody, or the request would bypass the terms of all those
+ * that are. */
 static bool is_claimed(const struct engine *e, const struct order_request *q, uint32_t part)
 {
+    bool is_on_sale = false, could_be_ordered = false;
     for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        bool is_real = !sale_is_draft(e, sale) && sale_more_at(e, sale)->rehearsal == 0;
-        if (sale_phase_at(sale_at(e, sale), e->root->time_ms) != SALE_CLOSED && is_real &&
-            offers_part(e, sale, part) && !sells_the_same(e, sale, q, part)) {
+        const struct sale *s = sale_at(e, sale);
+        if (sale_phase_at(s, e->root->time_ms) == SALE_CLOSED || sale_is_draft(e, sale) ||
+            sale_more_at(e, sale)->rehearsal != 0 || !sale_offers_part(e, sale, part)) {
+            continue;
+        }
+        if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale) || s->claims_version != 0) {
             return true;
         }
+        is_on_sale = true;
+        could_be_ordered = could_be_ordered || sells_the_same(e, sale, q, part);
     }
-    return false;
+    return is_on_sale && !could_be_ordered;
 }
 
 /* ---- the stock ---- */

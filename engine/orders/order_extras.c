@@ -178,7 +178,7 @@ int64_t order_credit_for(const struct engine *e, uint32_t slot, int64_t price)
                     order_goods_amount(e, slot));
 }
 
-int64_t order_charges(const struct engine *e, uint32_t slot)
+int64_t order_charges_for(const struct engine *e, uint32_t slot, int64_t price)
 {
     struct extras x;
     int64_t charges = 0;
@@ -186,7 +186,7 @@ int64_t order_charges(const struct engine *e, uint32_t slot)
     for (uint32_t i = 0; i < x.count; i++) {
         charges += x.items[i].amount > 0 ? x.items[i].amount : 0;
     }
-    return charges;
+    return share_of(charges, price, order_goods_amount(e, slot));
 }
 
 int64_t order_paid_for(const struct engine *e, uint32_t slot, int64_t price)

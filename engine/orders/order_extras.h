@@ -27,8 +27,8 @@ void event_extras_drop(struct engine *e, uint32_t event);
 /* What units of the order with this price are worth in the order that has the payment. That is their price, unless an exchange
  * has waived a difference. */
 int64_t order_credit_for(const struct engine *e, uint32_t slot, int64_t price);
-/* The sum of its positive extras, such as delivery and tax. */
-int64_t order_charges(const struct engine *e, uint32_t slot);
+/* The share of its positive extras, such as delivery and tax, that units of this price carry. */
+int64_t order_charges_for(const struct engine *e, uint32_t slot, int64_t price);
 /* What was paid for units of this price: the price less its share of the order's discounts. */
 int64_t order_paid_for(const struct engine *e, uint32_t slot, int64_t price);
 

@@ -179,11 +179,16 @@ static void write_order(struct engine *e, const struct order_request *q, uint32_
 }
 
 /* A checkout that began for the old order can be reported for the new one, so their versions must be comparable. */
-static void continue_versions(struct engine *e, uint32_t old, uint32_t slot)
+static void continue_versions(struct engine *e, const struct order_request *q, uint32_t slot)
 {
-    order_set_version(e, slot, order_version(e, old) - 1); /* without its cancellation */
-    if (order_extras_version(e, old) != 0) {
-        order_extras_set_version(e, slot, order_extras_version(e, old));
+    uint64_t version = order_version(e, q->replaced) - 1; /* without its cancellation */
+    uint64_t extras_version = order_extras_version(e, q->replaced);
+    if (!order_extras_are(e, q->replaced, q->extras)) { /* it has lost a discount */
+        extras_version = ++version;
+    }
+    order_set_version(e, slot, version);
+    if (extras_version != 0) {
+        order_extras_set_version(e, slot, extras_version);
     }
 }
 
@@ -204,7 +209,7 @@ static void succeed_order(struct engine *e, const struct order_request *q, uint3
         order_payment_edit(e, slot)->instant_turn = 1;
     }
     if (rule_in_force(e, RULE_REPLACEMENT_KEEPS_VERSION)) {
-        continue_versions(e, q->replaced, slot);
+        continue_versions(e, q, slot);
     }
 }
 

@@ -9,7 +9,6 @@
 
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/order_archive.h"
-#include "engine/orders/order_extras.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 
@@ -34,12 +33,6 @@ enum result order_pair_find(const struct engine *e, uint32_t slot, struct order_
         return RESULT_ARCHIVED;
     }
     return RESULT_OK;
-}
-
-int64_t order_money_held(const struct engine *e, uint32_t slot)
-{
-    return order_at(e, slot)->amount -
-           (format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount : 0);
 }
 
 void plan_nothing(const struct engine *e, uint32_t slot, struct plan *p)
@@ -99,9 +92,7 @@ static enum result plan_lines(const struct engine *e, const struct command *c,
     }
     r->line = 0;
     p->whole = true;
-    int64_t price = 0;
     for (uint32_t i = 0; i < p->count; i++) {
-        price += p->left[i].unit_price * (int64_t)p->units[i];
         p->whole = p->whole && p->units[i] == p->left[i].quantity;
     }
     if (command_refund_states_both(c)) {
@@ -109,7 +100,7 @@ static enum result plan_lines(const struct engine *e, const struct command *c,
         p->whole = p->whole && p->amount == p->amount_left;
         return RESULT_OK;
     }
-    p->amount = order_paid_for(e, pair.money, order_credit_for(e, pair.units, price));
+    p->amount = unit_worth_of(e, pair, p->units).unrefunded;
     /* With the last unit all money: also that of units whose refund had failed. */
     p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
     return RESULT_OK;

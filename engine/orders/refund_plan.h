@@ -2,14 +2,9 @@
 #ifndef ENGINE_REFUND_PLAN_H
 #define ENGINE_REFUND_PLAN_H
 
-#include "engine/orders/order.h"
+#include "engine/orders/unit_worth.h"
 
-/* The order that has the payment, and the order that holds the units. They differ only after an exchange. */
-struct order_pair {
-    uint32_t money, units;
-};
-
-/* Finds both from either. Returns RESULT_OK, or the refusal of an order that is not in memory. If the order with the units can
+/* Finds both orders of a pair from either. Returns RESULT_OK, or the refusal of an order that is not in memory. If the order with the units can
  * never come back into memory, both slots are that of the order with the payment. */
 enum result order_pair_find(const struct engine *e, uint32_t slot, struct order_pair *out,
                             struct reply *r);
@@ -34,8 +29,5 @@ enum result plan_refund(const struct engine *e, const struct command *c, struct 
 /* The part of such a plan that concerns one order of a pair of two. */
 void plan_part(const struct engine *e, const struct plan *p, struct order_pair pair, uint32_t slot,
                struct plan *out);
-
-/* The money that an order with a payment still holds: its amount, less its refunds and chargebacks. */
-int64_t order_money_held(const struct engine *e, uint32_t slot);
 
 #endif

@@ -1,14 +1,18 @@
 /* The leftover of a closed sale: the units that were free when it closed, and those that its orders have released since. Its
  * buyers keep access to them when the stock of the next sale arrives (gate.c). Since format 7.
  *
+ * The same holds for a sale that has stopped selling a part in another way: it has withdrawn the offer, or waits for a second
+ * opening. A pause does not count, because stock that arrives during it is usually meant for that sale.
+ *
  * A sale can close by time alone, so nothing is recorded then. Instead, each part remembers how many units were free before its
  * last additions. The leftover is the smallest of these figures since the closing, so other sales use up the added units first.
  * When an order of a closed sale releases or takes units, the figures since that closing change as if it had done so then.
  *
- * When the list is full, two additions between which no sale has closed become one, which changes no leftover. If there are none,
- * the two oldest do, and a sale that closed between them is then limited only by the later ones. */
+ * When the list is full, two additions between which no sale of the part has closed become one, which changes no leftover. If
+ * there are none, the two oldest do, and a sale that closed between them is then limited only by the later ones. */
 #include "engine/sales/leftover.h"
 
+#include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 
@@ -17,33 +21,66 @@ static int64_t smaller(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-static bool is_after_closing(const struct engine *e, uint32_t sale, const struct addition *a)
+static bool is_closed(const struct engine *e, const struct sale *s)
+{
+    return sale_phase_at(s, e->root->time_ms) == SALE_CLOSED;
+}
+
+static bool has_stopped(const struct engine *e, uint32_t sale, uint32_t part)
 {
     const struct sale *s = sale_at(e, sale);
-    if (a->place == 0) {
-        return false;
+    return is_closed(e, s) || e->root->time_ms < s->opens_ms || !sale_offers_part(e, sale, part);
+}
+
+void leftover_note_terms(struct engine *e, uint32_t sale, const struct sale *old)
+{
+    const struct sale *s = sale_at(e, sale);
+    if (!rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK) || old->version == 0 || old->closed != 0) {
+        return;
     }
-    return s->closed != 0 ? a->place > sale_course_at(e, sale)->closed_place
-                          : a->time_ms >= s->closes_ms;
+    bool stops = e->root->time_ms < s->opens_ms;
+    for (uint32_t i = 0; i < old->offers_count; i++) {
+        stops = stops || sale_offer(e, sale, old->offer_skus[i]) == NULL;
+    }
+    if (is_closed(e, old)) {
+        sale_course_edit(e, sale)->stopped_ms = old->closes_ms;
+    } else if (s->closed != 0 || (stops && e->root->time_ms >= old->opens_ms)) {
+        sale_course_edit(e, sale)->stopped_place = command_place(e);
+    }
+}
+
+/* The sale must have stopped. */
+static bool is_after_stop(const struct engine *e, uint32_t sale, const struct addition *a)
+{
+    const struct sale *s = sale_at(e, sale);
+    const struct sale_course *course = sale_course_at(e, sale);
+    bool has_run_out = s->closed == 0 && is_closed(e, s);
+    return a->place > course->stopped_place &&
+           a->time_ms >= (has_run_out ? s->closes_ms : course->stopped_ms);
 }
 
 int64_t leftover_units(const struct engine *e, uint32_t sale, uint32_t part)
 {
     const struct addition *additions = sku_additions_at(e, part)->items;
     int64_t units = sku_at(e, part)->available;
+    if (!has_stopped(e, sale, part)) {
+        return units;
+    }
     for (uint32_t i = 0; i < ADDITIONS_MAX; i++) {
-        if (is_after_closing(e, sale, &additions[i])) {
+        if (is_after_stop(e, sale, &additions[i])) {
             units = smaller(units, additions[i].older_units);
         }
     }
     return units;
 }
 
-static bool is_closing_between(const struct engine *e, const struct addition *first,
-                               const struct addition *second)
+/* Whether a sale that may have sold the part has stopped between this addition and the one before. */
+static bool follows_stop(const struct engine *e, uint32_t part, const struct addition *a)
 {
     for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        if (is_after_closing(e, sale, second) && !is_after_closing(e, sale, first)) {
+        if (is_after_stop(e, sale, a) && !is_after_stop(e, sale, a - 1) &&
+            (is_closed(e, sale_at(e, sale)) ? sale_offers_part(e, sale, part)
+                                            : has_stopped(e, sale, part))) {
             return true;
         }
     }
@@ -51,10 +88,11 @@ static bool is_closing_between(const struct engine *e, const struct addition *fi
 }
 
 /* Frees the last place of a full list. */
-static void merge_two(const struct engine *e, struct addition additions[static ADDITIONS_MAX])
+static void merge_two(const struct engine *e, uint32_t part,
+                      struct addition additions[static ADDITIONS_MAX])
 {
     uint32_t second = ADDITIONS_MAX - 1;
-    while (second > 1 && is_closing_between(e, &additions[second - 1], &additions[second])) {
+    while (second > 1 && follows_stop(e, part, &additions[second])) {
         second--;
     }
     struct addition *first = &additions[second - 1];
@@ -84,33 +122,46 @@ void leftover_note_addition(struct engine *e, uint32_t part)
         at++;
     }
     if (at == ADDITIONS_MAX) {
-        merge_two(e, additions);
+        merge_two(e, part, additions);
         at--;
     }
     additions[at] =
         (struct addition){command_place(e), e->root->time_ms, sku_at(e, part)->available};
 }
 
+/* How far the offers of a sale may oversell a part. */
+static int64_t allowance_of(const struct engine *e, uint32_t sale, uint32_t part)
+{
+    const struct sale *s = sale_at(e, sale);
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        const struct stock_part p = {part, sku_part_quantity(e, s->offer_skus[i], part)};
+        uint32_t units =
+            part_allowance(p, offer_at(e, sale * SALE_OFFERS_MAX + i)->oversell_allowance);
+        most = units > most ? units : most;
+    }
+    return most;
+}
+
 static void change_part(struct engine *e, uint32_t sale, uint32_t part, int64_t units)
 {
     for (uint32_t i = 0; i < ADDITIONS_MAX; i++) {
-        if (!is_after_closing(e, sale, &sku_additions_at(e, part)->items[i])) {
+        if (!is_after_stop(e, sale, &sku_additions_at(e, part)->items[i])) {
             continue;
         }
         int64_t *older_units = &sku_additions_edit(e, part)->items[i].older_units;
         /* An order that was allowed to take added units leaves no debt. */
-        int64_t lowest = smaller(*older_units, -(int64_t)sku_at(e, part)->oversell_allowance);
+        int64_t lowest = smaller(*older_units, -allowance_of(e, sale, part));
         *older_units = *older_units + units > lowest ? *older_units + units : lowest;
     }
 }
 
 void leftover_change(struct engine *e, uint32_t sale, uint32_t sku, int64_t units)
 {
-    if (sale_phase_at(sale_at(e, sale), e->root->time_ms) != SALE_CLOSED) {
-        return;
-    }
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
-        change_part(e, sale, p.sku, units * p.quantity);
+        if (has_stopped(e, sale, p.sku)) {
+            change_part(e, sale, p.sku, units * p.quantity);
+        }
     }
 }

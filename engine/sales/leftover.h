@@ -4,10 +4,12 @@
 
 #include "engine/state/state.h"
 
-/* All free units if the sale is not closed, or nothing was added since. Negative if units are missing or oversold. */
+/* All free units if the sale has not stopped selling the part, or nothing was added since. Negative if units are missing or oversold. */
 int64_t leftover_units(const struct engine *e, uint32_t sale, uint32_t part);
 /* A sale offers this SKU. Additions to other SKUs are not remembered, so that a large catalogue needs no memory for them. */
 void leftover_note_offer(struct engine *e, uint32_t sku);
+/* The terms or the state of a sale have changed. */
+void leftover_note_terms(struct engine *e, uint32_t sale, const struct sale *old);
 /* Units are about to be added to a part. */
 void leftover_note_addition(struct engine *e, uint32_t part);
 /* An order of this sale has released so many units of a SKU; negative: it has taken them. */

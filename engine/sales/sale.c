@@ -136,6 +136,25 @@ const struct offer *sale_offer(const struct engine *e, uint32_t sale, uint32_t s
     return NULL;
 }
 
+uint32_t sale_quantity_max(const struct engine *e, uint32_t sale, uint32_t sku)
+{
+    const struct offer *offer = sale_offer(e, sale, sku);
+    uint32_t per_order = offer != NULL ? offer->units_per_order_max : 0;
+    uint32_t per_user = sale_at(e, sale)->units_per_user_max;
+    return per_user != 0 && per_user < per_order ? per_user : per_order;
+}
+
+bool sale_offers_part(const struct engine *e, uint32_t sale, uint32_t part)
+{
+    const struct sale *s = sale_at(e, sale);
+    for (uint32_t i = 0; i < s->offers_count; i++) {
+        if (sku_part_quantity(e, s->offer_skus[i], part) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool sale_can_reopen(const struct engine *e, const struct sale *s)
 {
     return format_in_force(e, 2) && s->due_ms > e->root->time_ms && s->due_ms < SALE_PARKED;

@@ -42,6 +42,10 @@ bool sale_needs_right(const struct engine *e, uint32_t sale);
 enum granted_by sale_granted_by(const struct engine *e, uint32_t sale);
 /* The offer of a SKU in a sale; NULL: not on offer. */
 const struct offer *sale_offer(const struct engine *e, uint32_t sale, uint32_t sku);
+/* The most units of a SKU that the limits allow in one order; 0: it is not on offer. */
+uint32_t sale_quantity_max(const struct engine *e, uint32_t sale, uint32_t sku);
+/* Whether it offers the part, by itself or in a kit. */
+bool sale_offers_part(const struct engine *e, uint32_t sale, uint32_t part);
 /* When a record of the sale may be forgotten that ended at end_ms. */
 int64_t sale_retention_end(const struct engine *e, uint32_t sale, int64_t end_ms);
 /* Whether a closed sale still has all its per-user data, without which it must stay closed. */

@@ -17,7 +17,6 @@
 #include "engine/sales/sale_history.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
-#include "engine/state/derived.h"
 #include "engine/turns/turns.h"
 
 /* A draw with another time or source begins anew. This must precede define_options, which sets the time. */
@@ -159,6 +158,7 @@ void sale_note_change(struct engine *e, uint32_t sale, const struct sale_terms *
                       const struct command *c, struct str by)
 {
     sale_edit(e, sale)->version++;
+    leftover_note_terms(e, sale, &old->sale);
     if (format_in_force(e, 2)) {
         struct sale_more *more = sale_more_edit(e, sale);
         struct str name = by.len > 0 ? by : c->scope;
@@ -269,9 +269,6 @@ static void stop_or_go(struct engine *e, uint32_t slot, uint8_t paused, bool clo
         struct sale_course *course = sale_course_edit(e, slot);
         course->paused_total_ms = sale_paused_total_ms(e, slot);
         course->paused_ms = paused != 0 ? e->root->time_ms : 0;
-    }
-    if (closed && rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK)) {
-        sale_course_edit(e, slot)->closed_place = command_place(e);
     }
     struct sale *s = sale_edit(e, slot);
     s->paused = paused;

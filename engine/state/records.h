@@ -237,10 +237,11 @@ _Static_assert(sizeof(struct sale_settings) == 128, "no padding");
 struct sale_course {
     int64_t paused_ms;       /* when the present pause began; 0: there is none */
     int64_t paused_total_ms; /* how long earlier pauses have lasted since its opening */
-    uint64_t closed_place;   /* in the log, of the command that closed it */
+    uint64_t stopped_place;  /* in the log, of the last command that stopped it: see leftover.c */
+    int64_t stopped_ms;      /* or the closing time that did, if it was reopened since */
     uint64_t moved_index;    /* the highest member_past.moved_index of the members that have left */
 };
-_Static_assert(sizeof(struct sale_course) == 32, "no padding");
+_Static_assert(sizeof(struct sale_course) == 40, "no padding");
 
 struct offer {
     int64_t unit_price;

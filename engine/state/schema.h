@@ -87,7 +87,7 @@
     SIDE(59, SALE_SUCCESSIONS, sale_successions, 64, SALE, 6) \
     SIDE(60, REFUND_CLAIM,  refund_claim,  64, REFUND_TOTAL, 6) \
     SIDE(61, SKU_ADDITIONS, sku_additions, 4, SKU, 7) \
-    SIDE(62, SALE_COURSE,   sale_course,   32, SALE, 7) \
+    SIDE(62, SALE_COURSE,   sale_course,   16, SALE, 7) \
     SIDE(63, MEMBER_PAST,   member_past,   32, MEMBER, 7) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */

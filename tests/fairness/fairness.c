@@ -26,6 +26,7 @@ static const struct {
     [VALUE_SWAP] = {.name = "value/swap", .format = 6},
     [VALUE_HELD_MONEY] = {.name = "value/held-money", .format = 7},
     [VALUE_REFUNDED_MONEY] = {.name = "value/refunded-money", .format = 7},
+    [VALUE_RETURN] = {.name = "value/return", .format = 7},
     [VALUE_GIFTS] = {.name = "value/gifts", .format = 7},
     [VALUE_CLOSED_GIFT] = {.name = "value/closed-gift", .format = 7},
     [ORDER_DIRECT] = {.name = "order/direct", .format = 6},

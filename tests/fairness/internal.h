@@ -66,9 +66,10 @@ struct taken {
 struct request {
     struct str sale, user, sku;
     uint32_t quantity;
-    bool selling; /* the sale is open, is no draft, and has made its draw */
-    bool paused;  /* only a pause keeps it from selling */
-    bool drawn;   /* the sale ranks its entries by a draw, and has made it */
+    bool selling;   /* the sale is open, is no draft, and has made its draw */
+    bool paused;    /* only a pause keeps it from selling */
+    bool drawn;     /* the sale ranks its entries by a draw, and has made it */
+    bool too_large; /* for limits that were lowered since; it counts from format 7 on */
     int64_t hold_ms, opens_ms, closes_ms;
     uint32_t count;
     struct need {
@@ -259,6 +260,10 @@ void value_check_command(struct fairness *f, const struct holding *after,
                          const struct reply *reply);
 
 void money_check_exchange(struct fairness *f, const struct holding *after, int64_t refunded);
+/* money, holder: after a refund of the units of `returned`. */
+void money_check_return(struct fairness *f, const struct holding *money,
+                        const struct holding *holder, const struct holding *returned,
+                        int64_t refunded);
 void money_check_gifts(struct fairness *f, const struct holding *after);
 
 void order_check_command(struct fairness *f, const struct taken *taken);

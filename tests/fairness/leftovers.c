@@ -36,6 +36,28 @@ static size_t pool_index(const struct fairness *f, struct str pool)
     return i;
 }
 
+static bool sale_has_pool(const struct engine *e, const struct sale_view *sale, struct str pool)
+{
+    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
+        struct sku_parts parts = parts_read(e, o->sku);
+        for (uint32_t i = 0; i < parts.count; i++) {
+            if (str_equal(parts.items[i].sku, pool)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Whether the sale is closed, waits for a second opening, or has withdrawn the pool. */
+static bool has_stopped(const struct fairness *f, const struct sale_record *s, struct str pool)
+{
+    struct sale_view sale;
+    CHECK(engine_get_sale(f->engine, name_str(&s->id), &sale));
+    return s->closed || engine_time_ms(f->engine) < sale.opens_ms ||
+           !sale_has_pool(f->engine, &sale, pool);
+}
+
 /* ---- the bounds ---- */
 
 void leftovers_note_put(struct fairness *f, struct str sale)
@@ -73,15 +95,14 @@ void leftovers_begin(struct fairness *f)
     }
 }
 
-/* The upper bound counts the releases of all closed sales, and the lower bound what all of them take. */
-static void note_units(struct sale_record *s, const struct sale_record *taker, size_t pool,
-                       int64_t units)
+/* The upper bound counts the releases of all sales that have stopped, and the lower bound what all of them take. */
+static void note_units(struct sale_record *s, size_t pool, int64_t units, bool is_own)
 {
     struct leftover *l = &s->leftovers[pool];
-    if (s == taker || (units > 0 && taker->closed)) {
+    if (is_own || units > 0) {
         l->least -= units;
     }
-    if (s == taker || (units < 0 && taker->closed)) {
+    if (is_own || units < 0) {
         l->most -= units;
     }
 }
@@ -91,8 +112,11 @@ void leftovers_note_taken(struct fairness *f, struct str sale, const struct take
     const struct sale_record *taker = record_find(f, sale);
     for (uint32_t i = 0; i < taken->count; i++) {
         size_t pool = pool_index(f, taken->items[i].pool);
+        if (!has_stopped(f, taker, taken->items[i].pool)) {
+            continue;
+        }
         for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
-            note_units(s, taker, pool, taken->items[i].units);
+            note_units(s, pool, taken->items[i].units, s == taker);
         }
     }
 }
@@ -119,70 +143,62 @@ void leftovers_end(struct fairness *f, bool staff_changed_stock)
 
 /* ---- the claims of other sales ---- */
 
-static bool offer_has_pool(const struct engine *e, const struct offer_view *offer, struct str pool)
-{
-    struct sku_parts parts = parts_read(e, offer->sku);
-    for (uint32_t i = 0; i < parts.count; i++) {
-        if (str_equal(parts.items[i].sku, pool)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool sells_to_anybody(const struct engine *e, const struct sale_view *sale)
 {
     bool awaits_draw = sale->allocation == ALLOCATION_DRAW && sale->draw_stage != DRAW_DONE;
     bool needs_eligibility =
         sale->eligibility_required &&
         (sale->open_to_all_ms == 0 || engine_time_ms(e) < sale->open_to_all_ms);
-    return sale->phase == SALE_OPEN && !awaits_draw && !needs_eligibility;
+    return sale->phase == SALE_OPEN && !awaits_draw && !needs_eligibility &&
+           sale->claims.count == 0;
+}
+
+/* Of the sales that offer a pool, the one with the highest of these decides. */
+enum terms { NOT_OFFERED, OTHER_TERMS, UNKNOWN_TERMS, SAME_TERMS, NOT_FOR_ANYBODY };
+
+/* The checker compares the terms of an open sale only for a late payment of one order line. */
+static enum terms terms_of_open_sale(const struct fairness *f, const struct sale_view *sale,
+                                     const struct holding *order)
+{
+    if (f->command.kind == COMMAND_ORDER_EXCHANGE || order->count != 1) {
+        return UNKNOWN_TERMS;
+    }
+    const struct held_line *line = &order->lines[0];
+    struct denial_view denial;
+    if (strcmp(sale->currency, order->currency) != 0 ||
+        (sale->units_per_user_max != 0 && line->units > sale->units_per_user_max) ||
+        (engine_get_denial(f->engine, name_str(&order->user), &denial) && denial.denied)) {
+        return OTHER_TERMS;
+    }
+    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
+        if (holding_find(order, o->sku) != NULL && o->unit_price <= line->unit_price &&
+            line->units <= o->units_per_order_max) {
+            return SAME_TERMS;
+        }
+    }
+    return OTHER_TERMS;
 }
 
 enum claim { CLAIM_NONE, CLAIM_POSSIBLE, CLAIM_CERTAIN };
 
-/* An open sale claims units that it sells only in other SKUs, in another currency, or for more. The checker decides that only for
- * a late payment of one order line. */
-static enum claim claim_of_open_sale(const struct fairness *f, const struct sale_view *sale,
-                                     const struct holding *order)
-{
-    if (f->command.kind == COMMAND_ORDER_EXCHANGE || order->count != 1) {
-        return CLAIM_POSSIBLE;
-    }
-    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
-        if (holding_find(order, o->sku) != NULL && o->unit_price <= order->lines[0].unit_price &&
-            strcmp(sale->currency, order->currency) == 0) {
-            return CLAIM_NONE;
-        }
-    }
-    return CLAIM_CERTAIN;
-}
-
-static enum claim claim_of_sale(const struct fairness *f, const struct sale_view *sale,
-                                const struct holding *order, struct str pool)
-{
-    for (const struct offer_view *o = sale->offers; o < sale->offers + sale->offers_count; o++) {
-        if (offer_has_pool(f->engine, o, pool)) {
-            return sells_to_anybody(f->engine, sale) ? claim_of_open_sale(f, sale, order)
-                                                     : CLAIM_CERTAIN;
-        }
-    }
-    return CLAIM_NONE;
-}
-
 static enum claim strongest_claim(const struct fairness *f, const struct holding *order,
                                   struct str pool)
 {
-    enum claim strongest = CLAIM_NONE;
+    enum terms deciding = NOT_OFFERED;
     for (const struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
         struct sale_view sale;
         CHECK(engine_get_sale(f->engine, name_str(&s->id), &sale));
-        if (!s->closed && !sale.draft && !sale.rehearsal) {
-            enum claim claim = claim_of_sale(f, &sale, order, pool);
-            strongest = claim > strongest ? claim : strongest;
+        if (!s->closed && !sale.draft && !sale.rehearsal && sale_has_pool(f->engine, &sale, pool)) {
+            enum terms terms = sells_to_anybody(f->engine, &sale)
+                                   ? terms_of_open_sale(f, &sale, order)
+                                   : NOT_FOR_ANYBODY;
+            deciding = terms > deciding ? terms : deciding;
         }
     }
-    return strongest;
+    if (deciding == UNKNOWN_TERMS) {
+        return CLAIM_POSSIBLE;
+    }
+    return deciding == NOT_OFFERED || deciding == SAME_TERMS ? CLAIM_NONE : CLAIM_CERTAIN;
 }
 
 /* ---- the property ---- */
@@ -228,6 +244,7 @@ bool leftovers_promise(const struct fairness *f, const struct holding *wanted, s
                        int64_t units)
 {
     const struct sale_record *s = record_find(f, name_str(&wanted->sale));
-    return !s->closed || units <= s->leftovers[pool_index(f, pool)].least ||
+    return !has_stopped(f, s, pool) ||
+           (s->closed && units <= s->leftovers[pool_index(f, pool)].least) ||
            strongest_claim(f, wanted, pool) == CLAIM_NONE;
 }

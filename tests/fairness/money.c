@@ -22,6 +22,21 @@ static int64_t lower_price(const struct fairness *f, const struct holding *h,
     return today >= 0 ? smaller(today, line->unit_price) : line->unit_price;
 }
 
+/* The charges that belong to the units which the holder still has. */
+static double charges_share(const struct holding *money, const struct holding *holder)
+{
+    double price = 0;
+    for (const struct held_line *l = holder->lines; l < holder->lines + holder->count; l++) {
+        price += (double)(l->unit_price * l->units);
+    }
+    if (price == 0 || money->goods == 0) {
+        return 0;
+    }
+    double credit = price * (1 - (double)holder->waived / (double)holder->goods);
+    /* The engine rounds the credit down. */
+    return (double)money->charges * (double)(int64_t)credit / (double)money->goods;
+}
+
 /* The prices in an exchange, before discounts. */
 struct trade {
     int64_t staying, given; /* at their lower prices */
@@ -84,7 +99,7 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
     double held = (double)(money.amount - money.refunded + refunded) - share * (double)t.staying;
     held = held > 0 ? held : 0;
     /* Charges such as tax do not make up for a price cut that was refunded. */
-    double worth = held - (double)money.charges;
+    double worth = held - charges_share(&money, &f->before);
     worth = worth > share * (double)t.given ? worth : share * (double)t.given;
 
     if (command_is_of_user(&f->command) && gains_units(f, after)) {
@@ -101,6 +116,28 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
         require(f, VALUE_REFUNDED_MONEY, gets <= worth + ROUNDING,
                 "an exchange yields %.0f for units worth %.0f", gets, worth);
     }
+}
+
+static double lower_sum(const struct fairness *f, const struct holding *h)
+{
+    int64_t sum = 0;
+    for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
+        sum += lower_price(f, h, l) * l->units;
+    }
+    return (double)sum;
+}
+
+void money_check_return(struct fairness *f, const struct holding *money,
+                        const struct holding *holder, const struct holding *returned,
+                        int64_t refunded)
+{
+    double share = paid_share(money, holder);
+    double worth = share * lower_sum(f, returned);
+    bool rest_is_paid =
+        (double)(money->amount - money->refunded) + ROUNDING >= share * lower_sum(f, holder);
+    require(f, VALUE_RETURN, rest_is_paid || (double)refunded <= worth + ROUNDING,
+            "a return yields %" PRId64 " for units worth %.0f, and leaves the others unpaid",
+            refunded, worth);
 }
 
 /* ---- gifts ---- */

@@ -187,6 +187,9 @@ bool request_read(const struct engine *e, const struct sale_view *sale, struct s
     bool draws = sale->allocation == ALLOCATION_DRAW;
     bool drawn = draws && sale->draw_stage == DRAW_DONE;
     bool is_ready = !sale->draft && draws == drawn && engine_time_ms(e) >= sale->opens_ms;
+    bool exceeds_limits =
+        wish.quantity > offer->units_per_order_max ||
+        (sale->units_per_user_max != 0 && wish.quantity > sale->units_per_user_max);
     *out = (struct request){.sale = sale->id,
                             .user = user,
                             .sku = offer->sku,
@@ -194,6 +197,7 @@ bool request_read(const struct engine *e, const struct sale_view *sale, struct s
                             .selling = sale->phase == SALE_OPEN && is_ready,
                             .paused = sale->phase == SALE_PAUSED && is_ready,
                             .drawn = drawn,
+                            .too_large = exceeds_limits && engine_format(e) >= 7,
                             .hold_ms = (int64_t)sale->line_hold_ms,
                             .opens_ms = sale->opens_ms,
                             .closes_ms = sale->closes_ms,
@@ -251,5 +255,5 @@ bool request_fits(const struct request *r, const struct taken *taken)
 
 bool request_is_fillable(const struct request *r, const struct taken *taken)
 {
-    return is_covered(r, taken, true);
+    return !r->too_large && is_covered(r, taken, true);
 }

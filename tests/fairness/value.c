@@ -188,14 +188,19 @@ static void check_refund(struct fairness *f, const struct reply *reply)
     struct holding holder;
     double cost = 0;
     holding_read(f->engine, units.id, &holder);
+    struct holding returned = holder;
+    returned.count = 0;
     for (const struct line_view *l = units.lines; l < units.lines + units.lines_count; l++) {
-        const struct held_line line = {.sku = name_copy(l->sku), .unit_price = l->unit_price};
+        struct held_line line = {.sku = name_copy(l->sku), .unit_price = l->unit_price};
         for (uint32_t i = 0; i < c->order_refund.lines_count; i++) {
             if (str_equal(c->order_refund.lines[i].sku, l->sku)) {
-                cost += unit_cost(f, &holder, &line) * c->order_refund.lines[i].quantity;
+                line.units += c->order_refund.lines[i].quantity;
             }
         }
+        cost += unit_cost(f, &holder, &line) * (double)line.units;
+        returned.lines[returned.count++] = line;
     }
+    money_check_return(f, &money, &holder, &returned, reply->amount);
     require(f, VALUE_REFUND, (double)reply->amount <= cost + ROUNDING,
             "a refund returns %" PRId64 " for units that cost %.0f", reply->amount, cost);
 }

@@ -66,8 +66,9 @@ struct model_sale {
     uint64_t version;
     bool paused, closed;
     int64_t paused_at, paused_total; /* since format 7 */
-    uint64_t additions_at_closing;
-    uint64_t moved; /* the highest of its members that are gone */
+    uint64_t additions_at_closing;   /* or when it last stopped selling something in another way */
+    int64_t ran_out_at;              /* its closing time, if it was reopened after that */
+    uint64_t moved;                  /* the highest of its members that are gone */
     int64_t due;
     bool parked, retired;
     int64_t changed;

@@ -1,10 +1,47 @@
 /* What a closed sale has left over of the stock, and when its buyers get no more than that. Since format 7. */
 #include "tests/unit/engine/model_commands.h"
 
-static bool came_after_closing(const struct model *m, int sale, const struct model_addition *a)
+/* How far the sale may oversell the part; -1: it does not offer it. */
+static int64_t allowance_in(const struct model *m, int sale, int part)
+{
+    int64_t most = -1;
+    for (int sku = 0; sku < m->skus_count; sku++) {
+        int offer = m->skus[sku].takes[part] > 0 ? model_offer_of(m, sale, sku) : -1;
+        if (offer >= 0) {
+            int64_t units = (int64_t)m->sales[sale].now.offers[offer].oversell_allowance *
+                            m->skus[sku].takes[part];
+            most = units > most ? units : most;
+        }
+    }
+    return most;
+}
+
+static bool came_after_closing(const struct model *m, int sale, int part,
+                               const struct model_addition *a)
 {
     const struct model_sale *s = &m->sales[sale];
-    return s->closed ? a->number > s->additions_at_closing : a->time >= s->now.closes_ms;
+    if (!s->closed && m->time >= s->now.closes_ms) {
+        return a->time >= s->now.closes_ms;
+    }
+    return a->number > s->additions_at_closing && a->time >= s->ran_out_at &&
+           (s->closed || m->time < s->now.opens_ms || allowance_in(m, sale, part) < 0);
+}
+
+void model_note_stop(struct model *m, int sale, const struct command_sale *next)
+{
+    struct model_sale *s = &m->sales[sale];
+    if (s->version == 0 || s->closed || m->time < s->now.opens_ms) {
+        return;
+    }
+    int kept = 0;
+    for (int i = 0; i < next->offers_count; i++) {
+        kept += model_offer_of(m, sale, model_find_sku(m, next->offers[i].sku)) >= 0;
+    }
+    if (m->time >= s->now.closes_ms) {
+        s->ran_out_at = s->now.closes_ms;
+    } else if (m->time < next->opens_ms || kept < s->now.offers_count) {
+        s->additions_at_closing = m->additions;
+    }
 }
 
 void model_note_addition(struct model *m, int part)
@@ -20,8 +57,10 @@ void model_note_addition(struct model *m, int part)
         for (int i = 1; i + 1 < MODEL_ADDITIONS; i++) {
             bool separated = false;
             for (int sale = 0; sale < m->sales_count; sale++) {
-                separated = separated || came_after_closing(m, sale, &all[i]) !=
-                                             came_after_closing(m, sale, &all[i + 1]);
+                if (model_phase(m, sale) != SALE_CLOSED || allowance_in(m, sale, part) >= 0) {
+                    separated = separated || came_after_closing(m, sale, part, &all[i]) !=
+                                                 came_after_closing(m, sale, part, &all[i + 1]);
+                }
             }
             at = separated ? at : i;
         }
@@ -40,13 +79,13 @@ void model_leftover_change(struct model *m, int sale, const struct model_units *
 {
     for (int part = 0; part < m->skus_count; part++) {
         struct model_sku *s = &m->skus[part];
-        int64_t oversold = -(int64_t)s->allowance;
+        int64_t oversold = allowance_in(m, sale, part) > 0 ? -allowance_in(m, sale, part) : 0;
         for (struct model_addition *a = s->additions; a < s->additions + s->additions_count; a++) {
             int64_t next = a->before + sign * units->of[part];
             if (next < a->before && next < oversold) {
                 next = a->before < oversold ? a->before : oversold;
             }
-            a->before = came_after_closing(m, sale, a) ? next : a->before;
+            a->before = came_after_closing(m, sale, part, a) ? next : a->before;
         }
     }
 }
@@ -71,27 +110,31 @@ static int64_t markup(const struct model *m, int sale, const struct model_order 
     return sum;
 }
 
-static bool claims(const struct model *m, int sale, int part, const struct model_order *o,
-                   const struct model_order *replaced)
+/* The last that applies to any sale decides. */
+enum claim { NOT_OFFERED, OTHER_TERMS, SAME_TERMS, NOT_FOR_ALL };
+
+static enum claim claim_of(const struct model *m, int sale, int part, const struct model_order *o,
+                           const struct model_order *replaced)
 {
     const struct command_sale *d = &m->sales[sale].now;
-    bool offers = false;
-    for (int sku = 0; sku < m->skus_count; sku++) {
-        offers = offers || (model_offer_of(m, sale, sku) >= 0 && m->skus[sku].takes[part] > 0);
-    }
-    if (!offers || d->draft || d->rehearsal || model_phase(m, sale) == SALE_CLOSED) {
-        return false;
-    }
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        if (m->skus[o->lines[i].sku].takes[part] > 0 &&
-            (model_offer_of(m, sale, o->lines[i].sku) < 0 ||
-             strcmp(d->currency, o->currency) != 0)) {
-            return true;
-        }
+    if (allowance_in(m, sale, part) < 0 || d->draft || d->rehearsal ||
+        model_phase(m, sale) == SALE_CLOSED) {
+        return NOT_OFFERED;
     }
     bool is_for_all =
         !d->eligibility_required || (d->open_to_all_ms != 0 && m->time >= d->open_to_all_ms);
-    return !model_sells(m, sale) || !is_for_all || markup(m, sale, o) > markup(m, sale, replaced);
+    if (!model_sells(m, sale) || !is_for_all || d->claims.count > 0) {
+        return NOT_FOR_ALL;
+    }
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        if (m->skus[o->lines[i].sku].takes[part] > 0 &&
+            !model_allows_quantity(m, sale, o->lines[i].sku, o->lines[i].quantity)) {
+            return OTHER_TERMS;
+        }
+    }
+    bool is_same = strcmp(d->currency, o->currency) == 0 && !model_user_denied(m, o->user) &&
+                   markup(m, sale, o) <= markup(m, sale, replaced);
+    return is_same ? SAME_TERMS : OTHER_TERMS;
 }
 
 int64_t model_left_by_sales(const struct model *m, const struct model_order *o,
@@ -99,12 +142,15 @@ int64_t model_left_by_sales(const struct model *m, const struct model_order *o,
 {
     const struct model_sku *s = &m->skus[part];
     int64_t units = model_available(m, part);
-    bool is_claimed = false;
+    enum claim deciding = NOT_OFFERED;
     for (int sale = 0; sale < m->sales_count; sale++) {
-        is_claimed = is_claimed || claims(m, sale, part, o, replaced);
+        enum claim claim = claim_of(m, sale, part, o, replaced);
+        deciding = claim > deciding ? claim : deciding;
     }
+    bool is_claimed = deciding == OTHER_TERMS || deciding == NOT_FOR_ALL;
     for (int i = 0; is_claimed && i < s->additions_count; i++) {
-        if (came_after_closing(m, o->sale, &s->additions[i]) && s->additions[i].before < units) {
+        if (came_after_closing(m, o->sale, part, &s->additions[i]) &&
+            s->additions[i].before < units) {
             units = s->additions[i].before;
         }
     }

@@ -66,9 +66,10 @@ void model_place_instead(struct model *m, int old, struct model_order *o, const 
     }
     was->replaced_by = model_next_id(m, o->user);
     if (m->format >= 7) {
-        o->version = was->version;
-        o->extras_version = was->extras_version;
-        o->had_extras = was->extras_version != 0;
+        bool loses_extras = o->extras.count < was->extras.count;
+        o->version = was->version + (loses_extras ? 1 : 0);
+        o->extras_version = loses_extras ? o->version : was->extras_version;
+        o->had_extras = o->extras_version != 0;
         m->reached[PATH_VERSION_CONTINUED] += o->had_extras;
     }
     o->instant = was->instant;

@@ -79,9 +79,14 @@ bool model_payment_fits(const struct model *m, const struct model_order *o,
 int64_t model_credit_for(const struct model_order *o, int64_t price);
 /* The price less its share of the order's discounts. */
 int64_t model_paid_for(const struct model_order *o, int64_t price);
+/* What the money order has paid for the units of `given`, a part of the holder, less a price cut that was refunded. */
+int64_t model_worth(const struct model *m, const struct model_order *money,
+                    const struct model_order *holder, const struct model_order *given);
 
 /* ---- model_leftover.c ---- */
 
+/* The sale is about to get these terms. */
+void model_note_stop(struct model *m, int sale, const struct command_sale *next);
 /* Units are about to be added. */
 void model_note_addition(struct model *m, int part);
 /* An order of the sale releases these units (sign 1), or takes them (-1). */
@@ -133,6 +138,7 @@ int64_t model_units_awaited(const struct model *m, int part);
 int64_t model_paused_total(const struct model *m, int sale);
 /* Whether the sale is open, published, and drawn if it is a draw. */
 bool model_sells(const struct model *m, int sale);
+bool model_allows_quantity(const struct model *m, int sale, int sku, uint32_t quantity);
 
 /* ---- model_payments.c ---- */
 

@@ -97,11 +97,13 @@ static enum result make_plan(struct model *m, const struct command *c, struct mo
                        : p->amount == 0 || p->amount == rest.amount) {
         *p = rest;
     } else if (by_line) {
+        struct model_order given = *holder;
         int64_t price = 0;
         for (uint32_t i = 0; i < holder->lines_count; i++) {
+            given.lines[i].refunded = given.lines[i].quantity - p->units[i];
             price += p->units[i] * holder->lines[i].price;
         }
-        int64_t paid = model_paid_for(money, model_credit_for(holder, price));
+        int64_t paid = model_worth(m, money, holder, &given);
         m->reached[PATH_DISCOUNT_SHARED] += paid < price;
         p->amount = paid < rest.amount ? paid : rest.amount;
     }

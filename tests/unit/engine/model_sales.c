@@ -248,6 +248,7 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     if (changed && m->format >= 5) { /* units are not kept for an offer that goes */
         model_look_at_sale(m, sale);
     }
+    model_note_stop(m, sale, d);
     s->closed = false;
     s->paused_total = s->now.opens_ms == d->opens_ms ? s->paused_total : 0;
     s->now = *d;

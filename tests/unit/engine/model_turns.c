@@ -76,9 +76,20 @@ static int64_t free_for(const struct model *m, int member, int part)
     return model_available(m, part) + allowance * m->skus[sku].takes[part];
 }
 
+bool model_allows_quantity(const struct model *m, int sale, int sku, uint32_t quantity)
+{
+    const struct command_sale *d = &m->sales[sale].now;
+    int offer = model_offer_of(m, sale, sku);
+    return offer >= 0 && quantity <= d->offers[offer].units_per_order_max &&
+           (d->units_per_user_max == 0 || quantity <= d->units_per_user_max);
+}
+
 static bool has_enough(const struct model *m, int member, bool with_unpaid)
 {
-    bool enough = model_offer_of(m, m->members[member].sale, m->members[member].entry.sku) >= 0;
+    const struct model_member *x = &m->members[member];
+    bool enough = with_unpaid && m->format >= 7
+                      ? model_allows_quantity(m, x->sale, x->entry.sku, x->entry.quantity)
+                      : model_offer_of(m, x->sale, x->entry.sku) >= 0;
     for (int part = 0; enough && part < m->skus_count; part++) {
         int64_t units = asked_for(m, member, part);
         enough = units == 0 ||

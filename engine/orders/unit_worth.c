@@ -1,0 +1,52 @@
+/* A refund of an amount does not say what it was for. Since format 7, it counts against the units as far as their price has
+ * fallen, and beyond that as returned charges or goodwill. docs/internals/design/sales.md. */
+#include "engine/orders/unit_worth.h"
+
+#include "engine/orders/order_extras.h"
+#include "engine/sales/sale.h"
+#include "engine/state/derived.h"
+
+int64_t order_money_held(const struct engine *e, uint32_t slot)
+{
+    return order_at(e, slot)->amount -
+           (format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount : 0);
+}
+
+int64_t order_pair_paid_for(const struct engine *e, struct order_pair pair, int64_t price)
+{
+    return order_paid_for(e, pair.money, order_credit_for(e, pair.units, price));
+}
+
+int64_t order_lower_price(const struct engine *e, uint32_t slot, const struct order_line *l)
+{
+    const struct offer *offer =
+        order_has_sale_currency(e, slot) ? sale_offer(e, order_sale(e, slot), l->sku) : NULL;
+    return offer != NULL && offer->unit_price < l->unit_price ? offer->unit_price : l->unit_price;
+}
+
+struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
+                                const uint32_t units[static ORDER_LINES_MAX])
+{
+    struct order_line left[ORDER_LINES_MAX];
+    int64_t all = 0, given = 0;                 /* at the order's prices */
+    int64_t staying_lower = 0, given_lower = 0; /* at the lower ones */
+    for (uint32_t i = 0, count = order_lines_left(e, pair.units, left); i < count; i++) {
+        int64_t lower_price = order_lower_price(e, pair.units, &left[i]);
+        all += left[i].unit_price * (int64_t)left[i].quantity;
+        given += left[i].unit_price * (int64_t)units[i];
+        given_lower += lower_price * (int64_t)units[i];
+        staying_lower += lower_price * (int64_t)(left[i].quantity - units[i]);
+    }
+    int64_t paid = order_pair_paid_for(e, pair, given);
+    int64_t money = order_money_held(e, pair.money) - order_pair_paid_for(e, pair, staying_lower);
+    struct unit_worth worth = {
+        .paid = paid, .unrefunded = paid, .money_left = money > 0 ? money : 0};
+    /* The charges of units that went back earlier may have gone back with them. */
+    int64_t for_goods =
+        money - order_charges_for(e, pair.money, order_credit_for(e, pair.units, all));
+    if (for_goods < paid && rule_in_force(e, RULE_ONLY_HELD_MONEY_BUYS)) {
+        int64_t least = order_pair_paid_for(e, pair, given_lower);
+        worth.unrefunded = for_goods > least ? for_goods : least;
+    }
+    return worth;
+}
