@@ -27,20 +27,10 @@ static int64_t smaller(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-const struct order_line *exchange_held_line(const struct order_request *q, uint32_t sku)
-{
-    for (uint32_t i = 0; i < q->held_count; i++) {
-        if (q->held[i].sku == sku && q->held[i].quantity > 0) {
-            return &q->held[i];
-        }
-    }
-    return NULL;
-}
-
 /* Since format 6, an order line that does not grow stays out of the comparison of prices, and keeps its own. */
 static uint32_t units_staying(const struct engine *e, const struct order_request *q, uint32_t sku)
 {
-    const struct order_line *held = format_in_force(e, 6) ? exchange_held_line(q, sku) : NULL;
+    const struct order_line *held = format_in_force(e, 6) ? order_request_held(q, sku) : NULL;
     for (uint32_t i = 0; held != NULL && i < q->count; i++) {
         if (q->line[i].sku == sku && q->line[i].quantity <= held->quantity) {
             return q->line[i].quantity;
@@ -150,14 +140,15 @@ static void count_money(const struct engine *e, struct exchange *x, struct side 
         units[i] = x->q.held[i].quantity - units_staying(e, &x->q, x->q.held[i].sku);
     }
     const struct unit_worth worth = unit_worth_of(e, pair, units);
+    int64_t unrefunded = unit_worth_within(worth, worth.money_left - worth.charges);
     int64_t unpaid = 0;
-    x->refunded = worth.paid - worth.unrefunded;
+    x->refunded = worth.paid - unrefunded;
     if (x->by_buyer && is_gain(given, taken)) {
-        unpaid = taken.price_today - smaller(worth.unrefunded, worth.money_left);
+        unpaid = taken.price_today - smaller(unrefunded, worth.money_left);
     } else if (x->refunded > 0 && !costs_the_same) {
         /* Discounts and waivers move to the new units, as far as the price of the old ones goes. */
         unpaid = larger(taken.price - given.price, 0) +
-                 order_pair_paid_for(e, pair, smaller(taken.price, given.price)) - worth.unrefunded;
+                 order_pair_paid_for(e, pair, smaller(taken.price, given.price)) - unrefunded;
     }
     x->profit = larger(x->profit, unpaid);
     if (x->command->order_exchange.waive_difference) {

@@ -21,8 +21,6 @@ struct exchange {
     uint32_t gone_units[ORDER_LINES_MAX]; /* the same, for each order line of the old order */
 };
 
-/* The order line of this SKU that the old order holds; NULL: none. */
-const struct order_line *exchange_held_line(const struct order_request *q, uint32_t sku);
 /* Fills the members from `waived` to `keeps_units`, and may change the prices of the new order. */
 void exchange_compare_prices(const struct engine *e, struct exchange *x);
 enum result exchange_check_price(const struct engine *e, const struct exchange *x, struct reply *r);

@@ -68,6 +68,16 @@ static inline bool applies(enum way way, enum gate_rule rule)
     return (exemptions[way] & rule) == 0;
 }
 
+const struct order_line *order_request_held(const struct order_request *q, uint32_t sku)
+{
+    for (uint32_t i = 0; i < q->held_count; i++) {
+        if (q->held[i].sku == sku && q->held[i].quantity > 0) {
+            return &q->held[i];
+        }
+    }
+    return NULL;
+}
+
 /* ---- the sale and the user ---- */
 
 /* Whether this sale sells to this user now. */
@@ -254,13 +264,17 @@ static int64_t markup_of(const struct engine *e, uint32_t sale, const struct ord
 static bool sells_the_same(const struct engine *e, uint32_t sale, const struct order_request *q,
                            uint32_t part)
 {
-    if (is_denied(e, q) ||
+    bool has_other_claims = sale_at(e, sale)->claims_version != 0 &&
+                            memcmp(sale_claims_at(e, sale), sale_claims_at(e, q->sale),
+                                   sizeof(struct sale_claims)) != 0;
+    if (has_other_claims || is_denied(e, q) ||
         memcmp(sale_at(e, sale)->currency, order_at(e, q->rest_of)->currency, CURRENCY_SIZE) != 0) {
         return false;
     }
     for (const struct order_line *l = q->line; l < q->line + q->count; l++) {
-        if (sku_part_quantity(e, l->sku, part) > 0 &&
-            l->quantity > sale_quantity_max(e, sale, l->sku)) {
+        const struct order_line *held = order_request_held(q, l->sku);
+        int64_t taken = (int64_t)l->quantity - (held != NULL ? held->quantity : 0);
+        if (sku_part_quantity(e, l->sku, part) > 0 && taken > sale_quantity_max(e, sale, l->sku)) {
             return false;
         }
     }
@@ -273,12 +287,12 @@ static bool is_claimed(const struct engine *e, const struct order_request *q, ui
 {
     bool is_on_sale = false, could_be_ordered = false;
     for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        const struct sale *s = sale_at(e, sale);
-        if (sale_phase_at(s, e->root->time_ms) == SALE_CLOSED || sale_is_draft(e, sale) ||
-            sale_more_at(e, sale)->rehearsal != 0 || !sale_offers_part(e, sale, part)) {
+        if (sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED ||
+            sale_is_draft(e, sale) || sale_more_at(e, sale)->rehearsal != 0 ||
+            !sale_offers_part(e, sale, part)) {
             continue;
         }
-        if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale) || s->claims_version != 0) {
+        if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale)) {
             return true;
         }
         is_on_sale = true;

@@ -53,6 +53,8 @@ enum result gate_check(struct engine *e, const struct order_request *q, struct r
 enum result gate_check_user(struct engine *e, const struct order_request *q, struct reply *r);
 /* Whether the sale is open, and the user eligible and not denied. */
 bool gate_is_open(const struct engine *e, const struct order_request *q);
+/* The order line of this SKU that the replaced order holds; NULL: none. */
+const struct order_line *order_request_held(const struct order_request *q, uint32_t sku);
 void order_request_demand(const struct engine *e, const struct order_request *q,
                           struct demand *out);
 

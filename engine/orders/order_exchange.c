@@ -108,7 +108,7 @@ static enum result find_orders(struct engine *e, struct exchange *x, struct repl
 static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
                             uint32_t quantity, uint32_t mention, struct reply *r)
 {
-    const struct order_line *held = sku != 0 ? exchange_held_line(q, sku) : NULL;
+    const struct order_line *held = sku != 0 ? order_request_held(q, sku) : NULL;
     const struct offer *offer = sku != 0 ? sale_offer(e, q->sale, sku) : NULL;
     bool has_them = held != NULL && quantity <= held->quantity;
     if (!has_them && (offer == NULL || !order_has_sale_currency(e, q->replaced))) {
@@ -150,7 +150,7 @@ static bool has_same_units(const struct order_request *q)
 {
     bool same = q->units == q->held_units;
     for (uint32_t i = 0; same && i < q->count; i++) {
-        const struct order_line *held = exchange_held_line(q, q->line[i].sku);
+        const struct order_line *held = order_request_held(q, q->line[i].sku);
         same = held != NULL && held->quantity == q->line[i].quantity;
     }
     return same;

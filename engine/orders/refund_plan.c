@@ -1,7 +1,7 @@
 /* A refund names order lines, an amount of money, both, or neither, which is everything.
  *
  * Without an amount, an order line gives back its price, less its share of the order's discounts. Charges such as delivery go
- * back with the last unit, or as an amount.
+ * back with the last unit, or as an amount. After a price cut, the units that stay must remain paid for (unit_worth.c).
  *
  * Without that share, a buyer could return the discounted half of an order for its full price.
  * Charges are not divided, because holdfast cannot tell tax from delivery. */
@@ -100,7 +100,8 @@ static enum result plan_lines(const struct engine *e, const struct command *c,
         p->whole = p->whole && p->amount == p->amount_left;
         return RESULT_OK;
     }
-    p->amount = unit_worth_of(e, pair, p->units).unrefunded;
+    const struct unit_worth worth = unit_worth_of(e, pair, p->units);
+    p->amount = unit_worth_within(worth, worth.money_left);
     /* With the last unit all money: also that of units whose refund had failed. */
     p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
     return RESULT_OK;

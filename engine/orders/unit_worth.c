@@ -39,14 +39,19 @@ struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
     }
     int64_t paid = order_pair_paid_for(e, pair, given);
     int64_t money = order_money_held(e, pair.money) - order_pair_paid_for(e, pair, staying_lower);
-    struct unit_worth worth = {
-        .paid = paid, .unrefunded = paid, .money_left = money > 0 ? money : 0};
-    /* The charges of units that went back earlier may have gone back with them. */
-    int64_t for_goods =
-        money - order_charges_for(e, pair.money, order_credit_for(e, pair.units, all));
-    if (for_goods < paid && rule_in_force(e, RULE_ONLY_HELD_MONEY_BUYS)) {
-        int64_t least = order_pair_paid_for(e, pair, given_lower);
-        worth.unrefunded = for_goods > least ? for_goods : least;
+    bool counts_refunds = rule_in_force(e, RULE_ONLY_HELD_MONEY_BUYS);
+    return (struct unit_worth){
+        .paid = paid,
+        .least = counts_refunds ? order_pair_paid_for(e, pair, given_lower) : paid,
+        .money_left = money > 0 ? money : 0,
+        .charges = order_charges_for(e, pair.money, order_credit_for(e, pair.units, all)),
+    };
+}
+
+int64_t unit_worth_within(struct unit_worth worth, int64_t money)
+{
+    if (money > worth.paid) {
+        return worth.paid;
     }
-    return worth;
+    return money > worth.least ? money : worth.least;
 }

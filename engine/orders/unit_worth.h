@@ -11,8 +11,9 @@ struct order_pair {
 
 struct unit_worth {
     int64_t paid;       /* for these units */
-    int64_t unrefunded; /* the same, less a cut of their price that was refunded */
+    int64_t least;      /* the same, less a fall of their price */
     int64_t money_left; /* all that the order holds, once the units that stay are paid for */
+    int64_t charges;    /* such as tax, of all units that the order still has */
 };
 
 /* The money that an order with a payment still holds: its amount, less its refunds and chargebacks. */
@@ -24,5 +25,7 @@ int64_t order_lower_price(const struct engine *e, uint32_t slot, const struct or
 /* units: how many of each order line are given back. */
 struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
                                 const uint32_t units[static ORDER_LINES_MAX]);
+/* How much of this money belongs to the units. */
+int64_t unit_worth_within(struct unit_worth worth, int64_t money);
 
 #endif

@@ -21,78 +21,86 @@ static int64_t smaller(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
-static bool is_closed(const struct engine *e, const struct sale *s)
+static bool has_run_out(const struct engine *e, const struct sale *s)
 {
-    return sale_phase_at(s, e->root->time_ms) == SALE_CLOSED;
+    return s->closed == 0 && e->root->time_ms >= s->closes_ms;
 }
 
-static bool has_stopped(const struct engine *e, uint32_t sale, uint32_t part)
+static bool is_running(const struct engine *e, const struct sale *s)
 {
-    const struct sale *s = sale_at(e, sale);
-    return is_closed(e, s) || e->root->time_ms < s->opens_ms || !sale_offers_part(e, sale, part);
+    return s->closed == 0 && e->root->time_ms >= s->opens_ms && e->root->time_ms < s->closes_ms;
+}
+
+static void note_withdrawal(struct engine *e, uint32_t sale, uint32_t sku)
+{
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        uint32_t part = sku_part(e, sku, i).sku;
+        if (!sale_offers_part(e, sale, part)) {
+            sku_additions_edit(e, part)->withdrawn_place = command_place(e);
+        }
+    }
 }
 
 void leftover_note_terms(struct engine *e, uint32_t sale, const struct sale *old)
 {
     const struct sale *s = sale_at(e, sale);
-    if (!rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK) || old->version == 0 || old->closed != 0) {
+    if (!rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK) || s->orders_placed == 0) {
         return;
     }
-    bool stops = e->root->time_ms < s->opens_ms;
     for (uint32_t i = 0; i < old->offers_count; i++) {
-        stops = stops || sale_offer(e, sale, old->offer_skus[i]) == NULL;
+        note_withdrawal(e, sale, old->offer_skus[i]);
     }
-    if (is_closed(e, old)) {
+    if (has_run_out(e, old)) {
         sale_course_edit(e, sale)->stopped_ms = old->closes_ms;
-    } else if (s->closed != 0 || (stops && e->root->time_ms >= old->opens_ms)) {
+    } else if (is_running(e, old) && !is_running(e, s)) {
         sale_course_edit(e, sale)->stopped_place = command_place(e);
     }
 }
 
-/* The sale must have stopped. */
-static bool is_after_stop(const struct engine *e, uint32_t sale, const struct addition *a)
+/* The position of the first addition since a sale stopped selling the part; ADDITIONS_MAX: there is none. */
+static uint32_t first_since_stop(const struct engine *e, uint32_t sale, uint32_t part)
 {
     const struct sale *s = sale_at(e, sale);
-    const struct sale_course *course = sale_course_at(e, sale);
-    bool has_run_out = s->closed == 0 && is_closed(e, s);
-    return a->place > course->stopped_place &&
-           a->time_ms >= (has_run_out ? s->closes_ms : course->stopped_ms);
+    const struct sku_additions *additions = sku_additions_at(e, part);
+    uint64_t place = 0;
+    int64_t time_ms = 0;
+    if (!sale_offers_part(e, sale, part)) {
+        place = additions->withdrawn_place;
+    } else if (is_running(e, s)) {
+        return ADDITIONS_MAX;
+    } else {
+        place = sale_course_at(e, sale)->stopped_place;
+        time_ms = has_run_out(e, s) ? s->closes_ms : sale_course_at(e, sale)->stopped_ms;
+    }
+    uint32_t i = 0;
+    while (i < ADDITIONS_MAX &&
+           (additions->items[i].place <= place || additions->items[i].time_ms < time_ms)) {
+        i++;
+    }
+    return i;
 }
 
 int64_t leftover_units(const struct engine *e, uint32_t sale, uint32_t part)
 {
     const struct addition *additions = sku_additions_at(e, part)->items;
     int64_t units = sku_at(e, part)->available;
-    if (!has_stopped(e, sale, part)) {
-        return units;
-    }
-    for (uint32_t i = 0; i < ADDITIONS_MAX; i++) {
-        if (is_after_stop(e, sale, &additions[i])) {
-            units = smaller(units, additions[i].older_units);
-        }
+    for (uint32_t i = first_since_stop(e, sale, part); i < ADDITIONS_MAX && additions[i].place != 0;
+         i++) {
+        units = smaller(units, additions[i].older_units);
     }
     return units;
-}
-
-/* Whether a sale that may have sold the part has stopped between this addition and the one before. */
-static bool follows_stop(const struct engine *e, uint32_t part, const struct addition *a)
-{
-    for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        if (is_after_stop(e, sale, a) && !is_after_stop(e, sale, a - 1) &&
-            (is_closed(e, sale_at(e, sale)) ? sale_offers_part(e, sale, part)
-                                            : has_stopped(e, sale, part))) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* Frees the last place of a full list. */
 static void merge_two(const struct engine *e, uint32_t part,
                       struct addition additions[static ADDITIONS_MAX])
 {
+    bool follows_stop[ADDITIONS_MAX + 1] = {false};
+    for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
+        follows_stop[first_since_stop(e, sale, part)] = true;
+    }
     uint32_t second = ADDITIONS_MAX - 1;
-    while (second > 1 && follows_stop(e, part, &additions[second])) {
+    while (second > 1 && follows_stop[second]) {
         second--;
     }
     struct addition *first = &additions[second - 1];
@@ -145,10 +153,9 @@ static int64_t allowance_of(const struct engine *e, uint32_t sale, uint32_t part
 
 static void change_part(struct engine *e, uint32_t sale, uint32_t part, int64_t units)
 {
-    for (uint32_t i = 0; i < ADDITIONS_MAX; i++) {
-        if (!is_after_stop(e, sale, &sku_additions_at(e, part)->items[i])) {
-            continue;
-        }
+    const struct addition *additions = sku_additions_at(e, part)->items;
+    for (uint32_t i = first_since_stop(e, sale, part); i < ADDITIONS_MAX && additions[i].place != 0;
+         i++) {
         int64_t *older_units = &sku_additions_edit(e, part)->items[i].older_units;
         /* An order that was allowed to take added units leaves no debt. */
         int64_t lowest = smaller(*older_units, -allowance_of(e, sale, part));
@@ -160,8 +167,6 @@ void leftover_change(struct engine *e, uint32_t sale, uint32_t sku, int64_t unit
 {
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
-        if (has_stopped(e, sale, p.sku)) {
-            change_part(e, sale, p.sku, units * p.quantity);
-        }
+        change_part(e, sale, p.sku, units * p.quantity);
     }
 }

@@ -138,8 +138,9 @@ struct sku_additions {
         int64_t time_ms;
         int64_t older_units; /* the free units that were there before it */
     } items[ADDITIONS_MAX];
+    uint64_t withdrawn_place; /* in the log, where a sale with orders last stopped offering it */
 };
-_Static_assert(sizeof(struct sku_additions) == 192, "no padding");
+_Static_assert(sizeof(struct sku_additions) == 200, "no padding");
 
 struct stock_part {
     uint32_t sku, quantity;

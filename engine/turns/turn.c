@@ -53,20 +53,11 @@ static int64_t units_on_offer(const struct engine *e, uint32_t sku, uint32_t sal
     return units;
 }
 
-/* The largest request that free and unpaid units together could fill. Since format 7, the sale's present limits must allow it. */
-static int64_t largest_fillable(const struct engine *e, uint32_t sku, uint32_t sale)
-{
-    int64_t units = units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID);
-    if (units > 0 && rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES)) {
-        return smaller(units, sale_quantity_max(e, sale, sku));
-    }
-    return units;
-}
-
-/* The first member of a queue whose request could be filled; 0: none. */
+/* The first member of a queue whose request free and unpaid units together could fill; 0: none. */
 static uint32_t first_fillable(const struct engine *e, uint32_t sku, uint32_t sale)
 {
-    return waiting_first(e, waiting_queue(sku, sale), largest_fillable(e, sku, sale));
+    return waiting_first(e, waiting_queue(sku, sale),
+                         units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID));
 }
 
 /* ---- keeping units ---- */
@@ -282,8 +273,11 @@ static uint32_t next_draw(const struct engine *e, uint32_t sale)
 /* The units of a part that the entries for a SKU in a sale want. Before format 7, one that can be filled makes all count. */
 static int64_t units_in_queue(const struct engine *e, uint32_t part, uint32_t sku, uint32_t sale)
 {
-    int64_t units_max = largest_fillable(e, sku, sale);
-    if (!rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES) && first_fillable(e, sku, sale) != 0) {
+    int64_t units_max = units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID);
+    if (rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES)) {
+        units_max =
+            smaller(units_max, sale_quantity_max(e, sale, sku)); /* it may have been lowered */
+    } else if (first_fillable(e, sku, sale) != 0) {
         units_max = UINT32_MAX;
     }
     int64_t available = sku_at(e, part)->available;

@@ -9,8 +9,12 @@
 struct sale_record {
     struct name id;
     bool closed;
-    bool is_bounded; /* it closed while order/next-sale was enforced */
+    int64_t opens_ms;
+    uint64_t version;
     struct leftover {
+        bool is_offered;
+        bool
+            has_stopped; /* the sale is closed, waits for its opening, or does not offer the pool */
         int64_t least, most;
         bool has_addition;  /* until staff add stock, all free units are left over */
     } leftovers[POOLS_MAX]; /* as f->pools */
@@ -49,48 +53,51 @@ static bool sale_has_pool(const struct engine *e, const struct sale_view *sale, 
     return false;
 }
 
-/* Whether the sale is closed, waits for a second opening, or has withdrawn the pool. */
-static bool has_stopped(const struct fairness *f, const struct sale_record *s, struct str pool)
-{
-    struct sale_view sale;
-    CHECK(engine_get_sale(f->engine, name_str(&s->id), &sale));
-    return s->closed || engine_time_ms(f->engine) < sale.opens_ms ||
-           !sale_has_pool(f->engine, &sale, pool);
-}
-
 /* ---- the bounds ---- */
 
 void leftovers_note_put(struct fairness *f, struct str sale)
 {
-    struct sale_record *s = record_find(f, sale);
-    if (s == NULL) {
+    if (record_find(f, sale) == NULL) {
         f->sales = array_grow(f->sales, f->sales_count, sizeof *f->sales);
-        s = &f->sales[f->sales_count++];
+        f->sales[f->sales_count++] = (struct sale_record){.id = name_copy(sale)};
     }
-    *s = (struct sale_record){.id = name_copy(sale)};
 }
 
-/* Orders may take added units while no other sale claims them. */
-static void forgive_debts(const struct fairness *f, struct sale_record *s)
+/* The engine remembers only the last withdrawal of a pool, by whichever sale. */
+static void note_offer(struct fairness *f, struct leftover *l, size_t pool, bool is_offered)
 {
-    for (size_t i = 0; i < f->pools_count; i++) {
-        s->leftovers[i].most = larger(s->leftovers[i].most, 0);
+    l->is_offered = is_offered;
+    l->has_addition = false;
+    for (struct sale_record *s = f->sales; !is_offered && s < f->sales + f->sales_count; s++) {
+        if (!s->leftovers[pool].is_offered) {
+            s->leftovers[pool].has_addition = false;
+        }
     }
 }
 
 void leftovers_begin(struct fairness *f)
 {
+    int64_t now_ms = engine_time_ms(f->engine);
     for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
         struct sale_view v;
-        if (s->closed) {
-            forgive_debts(f, s);
-            continue;
-        }
         CHECK(engine_get_sale(f->engine, name_str(&s->id), &v));
+        bool has_run = !s->closed && now_ms >= s->opens_ms; /* since the last look */
+        bool has_changed = v.version != s->version;
         s->closed = v.phase == SALE_CLOSED;
-        s->is_bounded = is_enforced(f, ORDER_NEXT_SALE);
+        s->opens_ms = v.opens_ms;
+        s->version = v.version;
         for (size_t i = 0; i < f->pools_count; i++) {
-            s->leftovers[i] = (struct leftover){.least = f->pools[i].free_before};
+            struct leftover *l = &s->leftovers[i];
+            if (!l->has_stopped || (has_run && l->is_offered)) {
+                l->least = f->pools[i].free_before;
+                l->has_addition = false;
+            }
+            if (has_changed &&
+                l->is_offered != sale_has_pool(f->engine, &v, name_str(&f->pools[i].id))) {
+                note_offer(f, l, i, !l->is_offered);
+            }
+            l->has_stopped = s->closed || now_ms < v.opens_ms || !l->is_offered;
+            l->most = larger(l->most, 0); /* orders may take added units while nobody claims them */
         }
     }
 }
@@ -112,7 +119,7 @@ void leftovers_note_taken(struct fairness *f, struct str sale, const struct take
     const struct sale_record *taker = record_find(f, sale);
     for (uint32_t i = 0; i < taken->count; i++) {
         size_t pool = pool_index(f, taken->items[i].pool);
-        if (!has_stopped(f, taker, taken->items[i].pool)) {
+        if (!taker->leftovers[pool].has_stopped) {
             continue;
         }
         for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
@@ -135,8 +142,9 @@ static void note_stock(struct leftover *l, const struct pool *p, bool by_staff)
 void leftovers_end(struct fairness *f, bool staff_changed_stock)
 {
     for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
-        for (size_t i = 0; s->closed && i < f->pools_count; i++) {
-            note_stock(&s->leftovers[i], &f->pools[i], staff_changed_stock);
+        for (size_t i = 0; i < f->pools_count; i++) {
+            note_stock(&s->leftovers[i], &f->pools[i],
+                       staff_changed_stock && is_enforced(f, ORDER_NEXT_SALE));
         }
     }
 }
@@ -149,8 +157,7 @@ static bool sells_to_anybody(const struct engine *e, const struct sale_view *sal
     bool needs_eligibility =
         sale->eligibility_required &&
         (sale->open_to_all_ms == 0 || engine_time_ms(e) < sale->open_to_all_ms);
-    return sale->phase == SALE_OPEN && !awaits_draw && !needs_eligibility &&
-           sale->claims.count == 0;
+    return sale->phase == SALE_OPEN && !awaits_draw && !needs_eligibility;
 }
 
 /* Of the sales that offer a pool, the one with the highest of these decides. */
@@ -165,7 +172,10 @@ static enum terms terms_of_open_sale(const struct fairness *f, const struct sale
     }
     const struct held_line *line = &order->lines[0];
     struct denial_view denial;
-    if (strcmp(sale->currency, order->currency) != 0 ||
+    struct sale_view own;
+    CHECK(engine_get_sale(f->engine, name_str(&order->sale), &own));
+    if ((sale->claims.count > 0 && !command_claims_equal(&sale->claims, &own.claims)) ||
+        strcmp(sale->currency, order->currency) != 0 ||
         (sale->units_per_user_max != 0 && line->units > sale->units_per_user_max) ||
         (engine_get_denial(f->engine, name_str(&order->user), &denial) && denial.denied)) {
         return OTHER_TERMS;
@@ -224,12 +234,13 @@ void leftovers_check_taken(struct fairness *f, const struct holding *after,
                            const struct taken *taken)
 {
     const struct sale_record *s = record_find(f, name_str(&after->sale));
-    for (uint32_t i = 0; s->closed && s->is_bounded && i < taken->count; i++) {
+    for (uint32_t i = 0; i < taken->count; i++) {
         struct str pool = taken->items[i].pool;
         int64_t units = taken->items[i].units;
         size_t at = pool_index(f, pool);
         const struct leftover *l = &s->leftovers[at];
-        if (units <= 0 || !l->has_addition || f->pools[at].additions > ADDITIONS_MAX ||
+        if (units <= 0 || !l->has_stopped || !l->has_addition ||
+            f->pools[at].additions > ADDITIONS_MAX ||
             strongest_claim(f, after, pool) != CLAIM_CERTAIN) {
             continue;
         }
@@ -244,7 +255,6 @@ bool leftovers_promise(const struct fairness *f, const struct holding *wanted, s
                        int64_t units)
 {
     const struct sale_record *s = record_find(f, name_str(&wanted->sale));
-    return !has_stopped(f, s, pool) ||
-           (s->closed && units <= s->leftovers[pool_index(f, pool)].least) ||
-           strongest_claim(f, wanted, pool) == CLAIM_NONE;
+    const struct leftover *l = &s->leftovers[pool_index(f, pool)];
+    return !l->has_stopped || units <= l->least || strongest_claim(f, wanted, pool) == CLAIM_NONE;
 }

@@ -138,6 +138,9 @@ void money_check_return(struct fairness *f, const struct holding *money,
     require(f, VALUE_RETURN, rest_is_paid || (double)refunded <= worth + ROUNDING,
             "a return yields %" PRId64 " for units worth %.0f, and leaves the others unpaid",
             refunded, worth);
+    require(f, VALUE_RETURN,
+            money->refunded == money->amount || (double)refunded + ROUNDING >= worth,
+            "a return yields only %" PRId64 " for units worth %.0f", refunded, worth);
 }
 
 /* ---- gifts ---- */

@@ -255,5 +255,5 @@ bool request_fits(const struct request *r, const struct taken *taken)
 
 bool request_is_fillable(const struct request *r, const struct taken *taken)
 {
-    return !r->too_large && is_covered(r, taken, true);
+    return is_covered(r, taken, true);
 }

@@ -144,7 +144,8 @@ ORDER_FIELDS: Fields = {
     "extras": field(list_of("Extra"), "delivery, tax, fees and discounts; absent if there are none"),
     "paid_with": field("OrderId", "the order that has the payment, if the exchange of a paid order created this one"),
     "payment_pending": field(FLAG, "true while a payment for the unpaid order is under way; absent otherwise"),
-    "extras_version": field(INT, "the version in which the shop last changed the amounts of the extras; absent if it has not"),
+    "extras_version": field(INT, "the version in which the shop or a replacement last changed the amounts of the extras; "
+                                 "absent if neither has"),
     "exchanges_closed": field(FLAG, "true if the shop has closed the order to its buyer's exchanges; absent otherwise"),
 }
 CLOSES_EXCHANGES = field(FLAG, "true closes the order to its buyer's exchanges, and false opens it")
@@ -460,6 +461,7 @@ SCHEMAS: dict[str, Schema] = {
     "OrderRefund": body({
         "lines": field(LINES,
                        "refunds these units at their price less their share of the discounts, up to the money that remains. "
+                       "From data format 7 on, a price cut that was refunded can lower that amount. "
                        "They no longer count as sold or against the user's limits"),
         "amount": field(INT,
                         "refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold "

@@ -54,7 +54,7 @@ function plan({ lines, amount }, held, sale, { left, sum }) {
         const units = amount === left ? "The order ends, and its units do not go back on sale." : "The units do not change."
         return { body: { amount }, amount, text: `The buyer gets ${sum(amount)} back. ${units}` }
     }
-    let back = "their price back, less discounts"
+    let back = "at most their price back, less discounts"
     if (amount !== undefined) back = `${amount > 0 ? sum(amount) : "no money"} back`
     return { body: { lines, amount }, amount, text: `The buyer loses ${articlesOf(lines, sale)}, and gets ${back}.` }
 }

@@ -55,7 +55,8 @@ struct model_sku {
     struct model_addition additions[MODEL_ADDITIONS];
     int additions_count;
     bool never_offered; /* known only if it was created in format 7 */
-    bool has_parts;     /* else it is its own only part */
+    uint64_t additions_at_withdrawal;
+    bool has_parts; /* else it is its own only part */
     uint32_t parts_count;
     int parts[SKU_PARTS_MAX];
     uint32_t takes[MODEL_SKUS_MAX]; /* units of each part in one unit of this SKU */
@@ -66,7 +67,7 @@ struct model_sale {
     uint64_t version;
     bool paused, closed;
     int64_t paused_at, paused_total; /* since format 7 */
-    uint64_t additions_at_closing;   /* or when it last stopped selling something in another way */
+    uint64_t additions_at_closing;   /* or when it got a second opening */
     int64_t ran_out_at;              /* its closing time, if it was reopened after that */
     uint64_t moved;                  /* the highest of its members that are gone */
     int64_t due;

@@ -207,14 +207,15 @@ static int64_t lower_sum(const struct model *m, const struct model_order *o)
 }
 
 int64_t model_worth(const struct model *m, const struct model_order *money,
-                    const struct model_order *holder, const struct model_order *given)
+                    const struct model_order *holder, const struct model_order *given,
+                    bool in_exchange)
 {
     int64_t paid = model_paid_for(money, model_credit_for(holder, price_of(m, given, false)));
     int64_t least = model_paid_for(money, model_credit_for(holder, lower_sum(m, given)));
     int64_t staying = model_credit_for(holder, lower_sum(m, holder) - lower_sum(m, given));
     int64_t held = model_credit_for(holder, price_of(m, holder, false));
     __extension__ __int128 charges = 0;
-    for (uint32_t i = 0; i < money->extras.count; i++) {
+    for (uint32_t i = 0; in_exchange && i < money->extras.count; i++) {
         charges += money->extras.items[i].amount > 0 ? money->extras.items[i].amount : 0;
     }
     if (held < model_goods(money)) {
@@ -325,7 +326,7 @@ static struct money count_money(const struct model *m, const struct exchange *x)
     int64_t paid = value_of(m, x, given);
     int64_t staying = lower_sum(m, &m->orders[x->old]) - lower_sum(m, &both[0]);
     int64_t held = first->amount - first->refunded - value_of(m, x, staying);
-    int64_t worth = model_worth(m, first, &m->orders[x->old], &both[0]);
+    int64_t worth = model_worth(m, first, &m->orders[x->old], &both[0], true);
     struct money money = {paid - worth, 0};
     if (x->by_buyer && gains_units(m, both)) {
         money.unpaid = taken - (held < 0 ? 0 : held < worth ? held : worth);

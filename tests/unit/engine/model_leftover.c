@@ -20,26 +20,37 @@ static bool came_after_closing(const struct model *m, int sale, int part,
                                const struct model_addition *a)
 {
     const struct model_sale *s = &m->sales[sale];
+    if (allowance_in(m, sale, part) < 0) {
+        return a->number > m->skus[part].additions_at_withdrawal;
+    }
     if (!s->closed && m->time >= s->now.closes_ms) {
         return a->time >= s->now.closes_ms;
     }
     return a->number > s->additions_at_closing && a->time >= s->ran_out_at &&
-           (s->closed || m->time < s->now.opens_ms || allowance_in(m, sale, part) < 0);
+           (s->closed || m->time < s->now.opens_ms);
 }
 
 void model_note_stop(struct model *m, int sale, const struct command_sale *next)
 {
     struct model_sale *s = &m->sales[sale];
-    if (s->version == 0 || s->closed || m->time < s->now.opens_ms) {
+    if (s->version == 0 || model_orders_placed(m, sale) == 0) {
         return;
     }
-    int kept = 0;
-    for (int i = 0; i < next->offers_count; i++) {
-        kept += model_offer_of(m, sale, model_find_sku(m, next->offers[i].sku)) >= 0;
+    for (int part = 0; next != NULL && part < m->skus_count; part++) {
+        bool goes = allowance_in(m, sale, part) >= 0;
+        for (int i = 0; i < next->offers_count; i++) {
+            goes = goes && m->skus[model_find_sku(m, next->offers[i].sku)].takes[part] == 0;
+        }
+        if (goes) {
+            m->skus[part].additions_at_withdrawal = m->additions;
+        }
+    }
+    if (s->closed || m->time < s->now.opens_ms) {
+        return;
     }
     if (m->time >= s->now.closes_ms) {
         s->ran_out_at = s->now.closes_ms;
-    } else if (m->time < next->opens_ms || kept < s->now.offers_count) {
+    } else if (next == NULL || m->time < next->opens_ms) {
         s->additions_at_closing = m->additions;
     }
 }
@@ -57,10 +68,8 @@ void model_note_addition(struct model *m, int part)
         for (int i = 1; i + 1 < MODEL_ADDITIONS; i++) {
             bool separated = false;
             for (int sale = 0; sale < m->sales_count; sale++) {
-                if (model_phase(m, sale) != SALE_CLOSED || allowance_in(m, sale, part) >= 0) {
-                    separated = separated || came_after_closing(m, sale, part, &all[i]) !=
-                                                 came_after_closing(m, sale, part, &all[i + 1]);
-                }
+                separated = separated || came_after_closing(m, sale, part, &all[i]) !=
+                                             came_after_closing(m, sale, part, &all[i + 1]);
             }
             at = separated ? at : i;
         }
@@ -123,14 +132,23 @@ static enum claim claim_of(const struct model *m, int sale, int part, const stru
     }
     bool is_for_all =
         !d->eligibility_required || (d->open_to_all_ms != 0 && m->time >= d->open_to_all_ms);
-    if (!model_sells(m, sale) || !is_for_all || d->claims.count > 0) {
+    if (!model_sells(m, sale) || !is_for_all) {
         return NOT_FOR_ALL;
     }
     for (uint32_t i = 0; i < o->lines_count; i++) {
-        if (m->skus[o->lines[i].sku].takes[part] > 0 &&
-            !model_allows_quantity(m, sale, o->lines[i].sku, o->lines[i].quantity)) {
+        int64_t taken = o->lines[i].quantity;
+        for (uint32_t k = 0; replaced != NULL && k < replaced->lines_count; k++) {
+            if (replaced->lines[k].sku == o->lines[i].sku) {
+                taken -= replaced->lines[k].quantity - replaced->lines[k].refunded;
+            }
+        }
+        if (taken > 0 && m->skus[o->lines[i].sku].takes[part] > 0 &&
+            !model_allows_quantity(m, sale, o->lines[i].sku, (uint32_t)taken)) {
             return OTHER_TERMS;
         }
+    }
+    if (d->claims.count > 0 && !command_claims_equal(&d->claims, &m->sales[o->sale].now.claims)) {
+        return OTHER_TERMS;
     }
     bool is_same = strcmp(d->currency, o->currency) == 0 && !model_user_denied(m, o->user) &&
                    markup(m, sale, o) <= markup(m, sale, replaced);

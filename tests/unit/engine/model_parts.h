@@ -81,11 +81,12 @@ int64_t model_credit_for(const struct model_order *o, int64_t price);
 int64_t model_paid_for(const struct model_order *o, int64_t price);
 /* What the money order has paid for the units of `given`, a part of the holder, less a price cut that was refunded. */
 int64_t model_worth(const struct model *m, const struct model_order *money,
-                    const struct model_order *holder, const struct model_order *given);
+                    const struct model_order *holder, const struct model_order *given,
+                    bool in_exchange);
 
 /* ---- model_leftover.c ---- */
 
-/* The sale is about to get these terms. */
+/* The sale is about to get these terms, or with NULL, to be closed. */
 void model_note_stop(struct model *m, int sale, const struct command_sale *next);
 /* Units are about to be added. */
 void model_note_addition(struct model *m, int part);

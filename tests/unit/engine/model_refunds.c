@@ -103,7 +103,7 @@ static enum result make_plan(struct model *m, const struct command *c, struct mo
             given.lines[i].refunded = given.lines[i].quantity - p->units[i];
             price += p->units[i] * holder->lines[i].price;
         }
-        int64_t paid = model_worth(m, money, holder, &given);
+        int64_t paid = model_worth(m, money, holder, &given, false);
         m->reached[PATH_DISCOUNT_SHARED] += paid < price;
         p->amount = paid < rest.amount ? paid : rest.amount;
     }

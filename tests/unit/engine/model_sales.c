@@ -397,9 +397,9 @@ enum result model_sale_control(struct model *m, const struct command *c, struct 
     }
     bool pause = c->kind == COMMAND_SALE_PAUSE;
     if (closes ? !closed : s->paused != pause) {
-        s->closed = closes;
         if (closes) {
-            s->additions_at_closing = m->additions;
+            model_note_stop(m, sale, NULL);
+            s->closed = true;
         } else {
             set_paused(m, sale, pause);
         }

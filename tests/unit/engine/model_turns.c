@@ -86,10 +86,7 @@ bool model_allows_quantity(const struct model *m, int sale, int sku, uint32_t qu
 
 static bool has_enough(const struct model *m, int member, bool with_unpaid)
 {
-    const struct model_member *x = &m->members[member];
-    bool enough = with_unpaid && m->format >= 7
-                      ? model_allows_quantity(m, x->sale, x->entry.sku, x->entry.quantity)
-                      : model_offer_of(m, x->sale, x->entry.sku) >= 0;
+    bool enough = model_offer_of(m, m->members[member].sale, m->members[member].entry.sku) >= 0;
     for (int part = 0; enough && part < m->skus_count; part++) {
         int64_t units = asked_for(m, member, part);
         enough = units == 0 ||
@@ -199,8 +196,9 @@ int64_t model_units_awaited(const struct model *m, int part)
             continue;
         }
         if (m->format >= 7) {
-            units +=
-                asked_for(m, i, part) > 0 && has_enough(m, i, true) ? asked_for(m, i, part) : 0;
+            bool counts = asked_for(m, i, part) > 0 && has_enough(m, i, true) &&
+                          model_allows_quantity(m, x->sale, x->entry.sku, x->entry.quantity);
+            units += counts ? asked_for(m, i, part) : 0;
             continue;
         }
         if (!is_undrawn(m, x->sale)) {

@@ -186,6 +186,7 @@ static const struct ctl_command rows[] = {
      "Records a refund of everything that has not been refunded yet. For a partial refund,\n"
      "specify units with --line or an amount with --amount. The order keeps the status paid\n"
      "until it is fully refunded. Units are refunded less their share of any discounts.\n"
+     "From data format 7 on, a price cut that was refunded can lower that amount.\n"
      "Delivery and other charges are refunded with the last unit.\n"
      "From data format 6 on, --line with --amount refunds these units for that amount.\n"
      "\n"
