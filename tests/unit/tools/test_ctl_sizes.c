@@ -14,6 +14,7 @@
 #include "base/config/options.h"
 #include "base/prng.h"
 #include "proto/command/footprint.h"
+#include "raft/replica.h"
 #include "tools/ctl/setup/sizes.h"
 
 #define KIB    UINT64_C(1024)
@@ -71,14 +72,14 @@ static struct sizes chosen(uint64_t memory, uint64_t disk, unsigned cpus)
     return s;
 }
 
-/* A kernel keeps up to a seventh for itself. */
+/* A kernel keeps up to an eighth for itself. */
 static void test_a_host_reports_less_than_its_name(void **state)
 {
     (void)state;
     uint64_t smaller = 0;
     for (size_t i = 0; i < ARRAY_COUNT(hosts_gb); i++) {
         struct sizes whole = chosen(hosts_gb[i] * GIB, PLENTY, 2),
-                     less = chosen(hosts_gb[i] * GIB / 7 * 6, PLENTY, 2);
+                     less = chosen(hosts_gb[i] * GIB / 8 * 7, PLENTY, 2);
         assert_string_equal(whole.node, less.node);
         assert_true(value_of(whole.node, "orders-max") > smaller);
         smaller = value_of(whole.node, "orders-max");
@@ -149,6 +150,7 @@ static void expect_fits(const struct machine *m, const struct sizes *s)
     assert_true(footprint_disk(&node, FILLING_LARGEST) <= m->disk_bytes / 2);
     assert_null(footprint_judge(&node, true, RESOURCE_MEMORY, m->memory_bytes).cure);
     assert_null(footprint_judge(&node, true, RESOURCE_DISK, m->disk_bytes).cure);
+    assert_true(node.trailing_entries >= REPLICA_IN_FLIGHT_MAX); /* a node keeps no fewer */
     /* disk-full.md, "Choose --low-space" */
     assert_true(node.low_space >= 7 * node.segment_size + 2 * node.checkpoint_size);
     assert_true(node.limits.events_max >= node.limits.orders_max);
