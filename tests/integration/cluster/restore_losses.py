@@ -1003,33 +1003,35 @@ class Losses(unittest.TestCase):
                            refunded_amount=total, as_of=now, **fields)
         self.assertEqual(answer.json["outcome"], "refunded", answer.body)
 
-    def check_the_last_payments(self, losses, paid, exchanged, shipped, totals):
-        """Follows that section of the runbook, with its own commands. Every order has one unit of A."""
+    def run_step(self, name, order="", more="", **values):
+        """Runs the command of that name from the runbook's "Check the last payments", and returns its output."""
         section = RUNBOOK.split("\n## Check the last payments\n")[1].split("\n## ")[0]
-        pay, exchange, refunded, restock, write_off, returned, missing = re.findall(r"```sh\n(.*?)\n```", section, re.DOTALL)
+        (command,) = re.findall(rf"^holdfastctl {name} .*", section, re.MULTILINE)
+        values = {"ORDER": order, "PAYMENT_ID": f"pay-{order}", "SKU": "A", "UNITS": 1, "AMOUNT": "2.50", "CODE": "EUR",
+                  "EXPORT_TIME": "now", **values}
+        done = self.run_shell(re.sub(r"[A-Z_]{3,}", lambda word: str(values[word[0]]), command) + more)
+        may_be_refused = name in ("order pay", "payment refunded")
+        self.assertIn(done.returncode, (OK, REFUSED) if may_be_refused else (OK,), (command, done.stderr))
+        return done.stdout
 
-        def run(command, order="", more="", **values):
-            values = {"ORDER": order, "PAYMENT_ID": f"pay-{order}", "SKU": "A", "UNITS": 1, "CODE": "EUR", **values}
-            done = self.run_shell(re.sub(r"[A-Z_]{3,}", lambda name: str(values[name[0]]), command) + more)
-            self.assertIn(done.returncode, (OK, REFUSED) if command in (pay, refunded) else (OK,), (command, done.stderr))
-            return done.stdout
-
+    def check_the_last_payments(self, losses, paid, exchanged, shipped, totals):
+        """Follows steps 1 to 5 of that section. Every order has one unit of A."""
         listed = {row["id"]: row["order"]["status"] for row in losses if row["kind"] == "order"}
         for order in paid:
-            run(pay, order)
-        run(exchange, exchanged, SKU="B")
+            self.run_step("order pay", order)
+        self.run_step("order exchange", exchanged, SKU="B")
         for order, (total, reason) in totals.items():
-            run(refunded, order, f" --reason {reason}" if reason else "", AMOUNT=total)
+            self.run_step("payment refunded", order, f" --reason {reason}" if reason else "", AMOUNT=total)
             if order not in shipped and self.status(order) == "refunded":
-                run(restock, order)
+                self.run_step("order refund", order)
         to_refund = {payment["payment_id"] for payment in self.cluster.ctl_json("payment", "list", "--all")}
         for order in (order for order in paid if order in shipped):
             status = self.cluster.ctl_json("order", "get", order, status=None).get("status")
             if status not in ("paid", "refunded") and listed.get(order) not in ("paid", "pending_payment"):
-                run(write_off, order)
+                self.run_step("sku write-off", order)
             if f"pay-{order}" in to_refund:
-                run(returned, order)
-        for order in json.loads(run(missing, more=" -o json")):
+                self.run_step("payment returned", order)
+        for order in json.loads(self.run_step("sku missing", more=" -o json")):
             self.cluster.ctl("order", "cancel", order["order_id"])
 
     def test_the_runbook_covers_what_neither_the_backup_nor_postgres_knows(self):
@@ -1092,6 +1094,37 @@ class Losses(unittest.TestCase):
         self.resume()
         self.assertEqual((self.sellable(), self.sellable("short", "B")), (0, 0))
         self.assertEqual(self.cluster.ctl_json("sku", "missing", "A"), [])
+        self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
+
+    def test_the_runbook_covers_wrong_amounts_newer_reports_and_unknown_exchanges(self):
+        self.cluster.shop("S", "A", units=6)
+        self.cluster.ctl("sku", "put", "B")
+        self.cluster.ctl("sku", "adjust", "B", "+2")
+        self.cluster.ctl("sale", "put", "S", "--offer", "A=250", "--offer", "B=250")
+        underpaid, disputed, shipped = [self.order(user) for user in ("underpaid", "disputed", "shipped")]
+        pair = self.order("pair", quantity=2)
+        self.pay(disputed)
+        self.pay(shipped)
+        self.pay(pair, 500)
+        self.save()
+        self.restore()
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--keep-hold", "--yes", *self.postgres)
+
+        exported_at = self.cluster.node(1).status()["time"]
+        disputed_at = self.cluster.node(1).status()["time"]
+        self.run_step("order pay", underpaid, AMOUNT="0.01")
+        self.run_step("order exchange", shipped, " --no-restock", SKU="B")
+        self.run_step("payment refunded", disputed, AMOUNT="1.00", EXPORT_TIME=exported_at)
+        self.run_step("payment refunded", pair, EXPORT_TIME=exported_at)
+        self.run_step("order refund", pair)
+        self.run_step("sku count", SKU="B", UNSHIPPED=1)  # The other unit was shipped for an exchange that nobody remembers.
+        self.resume()
+
+        # The platform retries the report that the hold has refused.
+        self.cluster.stage.pay(disputed, "dispute", None, type="payment.refunded", payment_id=f"pay-{disputed}",
+                               refunded_amount=250, as_of=disputed_at, reason="chargeback")
+        self.assertEqual((self.status(underpaid), self.status(disputed)), ("pending_payment", "refunded"))
+        self.assertEqual([sku["available"] for sku in self.cluster.ctl_json("sku", "list")], [2, 0])
         self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
 
     def test_a_database_that_ends_before_the_backup_does_not_end_the_hold(self):
