@@ -231,7 +231,6 @@ static struct str cell_of(const struct reading *r, enum stock_column c)
 
 #define HEAD_ROWS_MAX 20 /* above that of the headings */
 
-/* Finds the row of headings. Above it may be a title and other notes. */
 static bool is_column_read(const struct stock_columns *c, uint32_t column)
 {
     bool is_read = false;
@@ -261,6 +260,7 @@ static int check_encoding(struct reading *r, bool is_heading)
     return 0;
 }
 
+/* Finds the row of headings. Above it may be a title and other notes. */
 static int read_headings(struct reading *r)
 {
     struct stock_file *f = r->file;
