@@ -72,14 +72,14 @@ static struct sizes chosen(uint64_t memory, uint64_t disk, unsigned cpus)
     return s;
 }
 
-/* A kernel keeps up to an eighth for itself. */
+/* A kernel keeps up to a seventh for itself. */
 static void test_a_host_reports_less_than_its_name(void **state)
 {
     (void)state;
     uint64_t smaller = 0;
     for (size_t i = 0; i < ARRAY_COUNT(hosts_gb); i++) {
         struct sizes whole = chosen(hosts_gb[i] * GIB, PLENTY, 2),
-                     less = chosen(hosts_gb[i] * GIB / 8 * 7, PLENTY, 2);
+                     less = chosen(hosts_gb[i] * GIB / 7 * 6, PLENTY, 2);
         assert_string_equal(whole.node, less.node);
         assert_true(value_of(whole.node, "orders-max") > smaller);
         smaller = value_of(whole.node, "orders-max");
