@@ -26,6 +26,7 @@
 #define SOURCE_REST_MAX_NS    50000000ull /* after a read that took long: the disk is busy enough */
 #define SOURCE_CHUNKS_PER_S   8
 #define SOURCE_CHUNK_SIZE_MIN (16u << 10)
+#define SOURCE_LINGER_MS      30000 /* after the last chunk, in case it is asked for again */
 #define NS_PER_MS             1000000ull
 #define NS_PER_S              1000000000ull
 
@@ -97,6 +98,10 @@ static void give(struct chunk_source *c, struct chunk_wait *w)
         r.snapshot_chunk = &body;
         if (!FAILPOINT_DROP("stream/before-give", "a chunk is read, not sent")) {
             requester_respond(w->requester, &r);
+        }
+        if (w->chunk.next_size == 0) {
+            checkpoint_finish_reading(c->group->store, w->ticket, w->ticket_size,
+                                      uv_now(c->group->loop) + SOURCE_LINGER_MS);
         }
         c->chunks_total++;
         c->bytes_total += w->chunk.records.len;

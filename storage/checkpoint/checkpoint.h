@@ -145,6 +145,10 @@ bool checkpoint_ticket_identity(const void *ticket, size_t size, struct checkpoi
 /* Keeps what the ticket names readable for ttl_ms from now. Loop. Returns 0, or -1: it is gone. */
 int checkpoint_renew(struct checkpoint *c, const void *ticket, size_t size, uint64_t now_ms,
                      uint64_t ttl_ms);
+/* A reader has its last chunk. Unless others still read, the pin ends at expires_ms, because the file grows with every
+ * checkpoint while an older one is pinned. Loop. */
+void checkpoint_finish_reading(struct checkpoint *c, const void *ticket, size_t size,
+                               uint64_t expires_ms);
 /* Unpins what has expired; the loop calls it now and then. Returns how many are pinned. */
 size_t checkpoint_expire_pins(struct checkpoint *c, uint64_t now_ms);
 

@@ -121,6 +121,7 @@ struct checkpoint_pin {
     pthread_mutex_t lock; /* one thread at a time in txn */
     MDB_txn *txn;         /* NULL: free */
     uint64_t id, index, term, digest, sequence, expires_ms;
+    uint64_t readers; /* that have not read their last chunk */
 };
 
 enum slice_kind { SLICE_BLOCKS, SLICE_COMMIT, SLICE_CANCEL, SLICE_QUIT };

@@ -101,6 +101,20 @@ int checkpoint_renew(struct checkpoint *c, const void *ticket, size_t size, uint
     return p != NULL ? 0 : -1;
 }
 
+void checkpoint_finish_reading(struct checkpoint *c, const void *ticket, size_t size,
+                               uint64_t expires_ms)
+{
+    pthread_mutex_lock(&c->lock);
+    struct checkpoint_pin *p = pin_find(c, ticket, size);
+    if (p != NULL && p->readers > 0) {
+        p->readers--;
+    }
+    if (p != NULL && p->readers == 0) {
+        p->expires_ms = expires_ms;
+    }
+    pthread_mutex_unlock(&c->lock);
+}
+
 /* A free place, else one whose time is over; NULL: none. */
 static struct checkpoint_pin *pin_choose(struct checkpoint *c, uint64_t now_ms)
 {
@@ -127,6 +141,7 @@ static int pin_locked(struct checkpoint *c, uint64_t now_ms, uint64_t ttl_ms, ui
     for (size_t i = 0; i < CHECKPOINT_READERS_MAX; i++) {
         struct checkpoint_pin *p = &c->pins[i];
         if (p->txn != NULL && p->sequence == c->sequence) {
+            p->readers++;
             p->expires_ms = now_ms + ttl_ms;
             write_ticket(c, p, ticket);
             return 0;
@@ -148,6 +163,7 @@ static int pin_locked(struct checkpoint *c, uint64_t now_ms, uint64_t ttl_ms, ui
         log_repeated(&repeat, LOG_LEVEL_ERROR, "%s: %s", c->path, mdb_strerror(rv));
     } else {
         p->id = ++c->pins_sequence;
+        p->readers = 1;
         p->index = meta->index;
         p->term = meta->term;
         p->digest = meta->digest;

@@ -284,12 +284,33 @@ static void test_a_pin_holds_pages_for_its_time(void **state)
     assert_true(used_size() <= pinned + pinned / 8 + 8 * 8192); /* and now it is */
 }
 
+static void test_a_pin_ends_with_its_last_reader(void **state)
+{
+    (void)state;
+    uint8_t ticket[CHECKPOINT_TICKET_SIZE];
+    struct checkpoint_meta meta;
+    generation(0);
+    assert_int_equal(checkpoint_pin(store, 0, 1000, ticket, &meta), 0);
+    assert_int_equal(checkpoint_pin(store, 0, 1000, ticket, &meta), 0);
+    checkpoint_finish_reading(store, ticket, sizeof ticket, 10);
+    assert_int_equal(checkpoint_expire_pins(store, 10), 1);
+    checkpoint_finish_reading(store, ticket, sizeof ticket, 20);
+    assert_int_equal(checkpoint_expire_pins(store, 19), 1);
+
+    /* The last chunk was lost, and is read again. */
+    assert_int_equal(checkpoint_renew(store, ticket, sizeof ticket, 19, 1000), 0);
+    checkpoint_finish_reading(store, ticket, sizeof ticket, 30);
+    assert_int_equal(checkpoint_expire_pins(store, 29), 1);
+    assert_int_equal(checkpoint_expire_pins(store, 30), 0);
+}
+
 int main(void)
 {
     log_init("test", LOG_LEVEL_WARN);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_generations_leave_nothing, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_pin_holds_pages_for_its_time, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_pin_ends_with_its_last_reader, setup, teardown),
     };
     return cmocka_run_group_tests_name("checkpoint_growth", tests, NULL, NULL);
 }
