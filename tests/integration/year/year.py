@@ -63,6 +63,8 @@ class Year:
         self.webhook.respond = self.mailbox.receive
         self.host.ctl("webhook", "add", "shop", self.webhook.url, "--from-start")
         self.chores.replace_credential()
+        if not self.is_shifted:
+            self.chores.fill_audit_log()
 
     def _busy(self) -> contextlib.AbstractContextManager[None]:
         return self.growth.busy() if self.growth else contextlib.nullcontext()

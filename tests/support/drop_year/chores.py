@@ -12,6 +12,7 @@ from drop_year.host import Host
 from holdfastctl import OK, REFUSED
 
 RETENTION_PAGE = harness.ROOT / "docs/operations/retention.md"
+AUDIT_ENTRIES = 16_384  # that a node keeps
 WARNING_MIN_S = 6 * 86400  # A weekly check must leave this much time to renew the certificate.
 
 
@@ -54,6 +55,13 @@ class Chores:
         lasting = {row["user_id"] for row in before if row["denied"] and unix_time(row["until"]) > time.time()}
         assert all(after.values()) and lasting <= set(after), (before, after)
         self.books.happened["removed strike"] += sum(not row["denied"] for row in before)
+
+    def fill_audit_log(self) -> None:
+        """The node's copy is a ring that would take most of the year to wrap, and would look like a leak until then."""
+        answers = self.callers.send([("PUT", "/v1/denylist/nobody", {}, "admin")] * AUDIT_ENTRIES)
+        assert all(answer.status < 300 for answer in answers), answers[-1].body
+        self.host.ctl("denylist", "remove", "nobody", "--yes")
+        assert self.host.ctl_json("audit-log", "--limit", 1)[0]["id"] > AUDIT_ENTRIES
 
     def replace_credential(self) -> None:
         number = len(self.credentials)

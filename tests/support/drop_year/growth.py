@@ -1,9 +1,11 @@
 """Measures each week of a year without restarts, and compares the last drops with the first ones after the warm-up.
 
-The warm-up ends when the event ring has wrapped and the log has dropped its first file. Each side of the comparison has one
-drop of each kind: their mean time, and their largest memory and disk use, because the log grows and shrinks in steps.
+The warm-up ends when the event ring has wrapped and the log has dropped its first file. Each side of the comparison has three
+drops of each kind. Times are the mean of each kind's fastest drop, because the backup and other programs disturb some drops.
+Memory and disk use are the largest values, because the log grows and shrinks in steps.
 """
 import contextlib
+import gc
 import pathlib
 import re
 import statistics
@@ -21,6 +23,7 @@ sys.path.append(str(harness.ROOT / "tests/bench"))
 from peers import used_s  # noqa: E402
 
 GROWTH_MAX = 1.10
+COMPARED_WEEKS = 3 * len(ALLOCATIONS)
 MIB = 1 << 20
 TIME = "Time of a drop (s)"
 
@@ -36,6 +39,11 @@ def disk_mib(folder: pathlib.Path) -> float:
         with contextlib.suppress(FileNotFoundError):
             blocks += path.stat().st_blocks
     return blocks * 512 / MIB
+
+
+def combine(name: str, weeks: list[dict[str, float]]) -> float:
+    values, kinds = [week[name] for week in weeks], len(ALLOCATIONS)
+    return statistics.mean(min(values[kind::kinds]) for kind in range(kinds)) if name.endswith("(s)") else max(values)
 
 
 class Growth:
@@ -67,6 +75,7 @@ class Growth:
             week[f"Memory of {service} (MiB)"] = sum(map(resident_mib, [pids[service], *workers]))
         week["Disk of the node (MiB)"] = disk_mib(self.host.dir / "data")
         self.weeks.append(week)
+        gc.freeze()  # The clients' growing books must not slow down the load generator.
         self.busy_s, self.cpu_s = 0.0, cpu_s
         print("   ", " ".join(f"{value:.2f}" for value in week.values()), flush=True)
         if self.warm_up_weeks is None and self._has_wrapped():
@@ -78,7 +87,7 @@ class Growth:
 
     def report(self) -> bool:
         """Prints the comparison. Returns False if something has grown by more than a tenth."""
-        count, start = len(ALLOCATIONS), self.warm_up_weeks
+        count, start = COMPARED_WEEKS, self.warm_up_weeks
         if start is None or start + 2 * count > len(self.weeks):
             print("No comparison: too few drops came after the event ring and the log had wrapped.")
             return True
@@ -86,8 +95,7 @@ class Growth:
         print("|---|---|---|---|")
         grown = []
         for name in self.weeks[0]:
-            combine = statistics.mean if name.endswith("(s)") else max
-            first, last = (combine(week[name] for week in weeks) for weeks in (self.weeks[start:][:count], self.weeks[-count:]))
+            first, last = combine(name, self.weeks[start:][:count]), combine(name, self.weeks[-count:])
             print(f"| {name} | {first:.2f} | {last:.2f} | {f'{last / first - 1:+.0%}' if first else ''} |")
             if last > GROWTH_MAX * first and not name.startswith("CPU"):
                 grown.append(name)
