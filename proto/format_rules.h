@@ -22,6 +22,7 @@
     RULE(ONLY_FILLABLE_ENTRIES,     7, "entries that cannot be filled block exchanges and late payments") \
     RULE(IDLE_MEMBERS_RETIRE,       7, "all users of an ended sale stay in memory while one of its orders does") \
     RULE(DRAW_LIST_IS_STORED,       7, "the entries of a draw leave memory without waiting until PostgreSQL has their list") \
+    RULE(RESTORE_KEEPS_DECISIONS,   7, "a restore can refuse a late payment or an exchange that was accepted") \
     RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised")
 /* clang-format on */
 

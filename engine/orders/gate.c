@@ -12,7 +12,9 @@
 #include "engine/sales/sale.h"
 #include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
+#include "engine/state/status.h"
 #include "engine/turns/turns.h"
+#include "proto/record/held_back.h"
 
 #define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
 
@@ -58,6 +60,8 @@ static const unsigned exemptions[] = {
     [WAY_LATE_PAYMENT_AS_ORDER] = AS_PLACED | AS_ORDER,
     /* AWAITED protects the entries that fit too, and leaves the payment what is beyond their needs. */
     [WAY_LATE_PAYMENT] = AS_PLACED | TURNS,
+    /* It passed these rules once, in a state that the restore has lost. */
+    [WAY_REPEATED] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE,
 };
 
 /* The checks are inlined, so that those of an ordinary order are chosen by the compiler. */
@@ -76,6 +80,13 @@ const struct order_line *order_request_held(const struct order_request *q, uint3
         }
     }
     return NULL;
+}
+
+/* During the hold, the leader admits only commands of staff. */
+bool gate_is_repeated(const struct engine *e, struct str key)
+{
+    return rule_in_force(e, RULE_RESTORE_KEEPS_DECISIONS) && engine_is_on_hold(e) &&
+           held_back_has_prefix(key);
 }
 
 /* ---- the sale and the user ---- */

@@ -235,7 +235,7 @@ static enum result check_units(struct engine *e, struct exchange *x, struct repl
         r->detail = EXCHANGE_ADDS_GIFTS;
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
-    q->way = find_way(x);
+    q->way = gate_is_repeated(e, x->command->key) ? WAY_REPEATED : find_way(x);
     enum result result = gate_check(e, q, r);
     if (result == RESULT_ARCHIVED) {
         r->order = x->command->order_exchange.order;

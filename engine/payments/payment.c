@@ -92,7 +92,7 @@ static int64_t sent_ms(const struct engine *e, uint32_t slot, const struct comma
 }
 
 /* Whether an expired order may take its units again. RESULT_ARCHIVED: its user's totals must be recalled first. */
-static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_time)
+static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_time, bool is_repeated)
 {
     const struct order *o = order_at(e, slot);
     const struct member *m = member_at(e, o->member);
@@ -102,6 +102,9 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
     q.units = lines_units(q.line, q.count);
     if (q.units > UINT32_MAX - m->units) {
         return RESULT_ORDER_LIMIT_REACHED; /* beyond what can be counted */
+    }
+    if (is_repeated) {
+        return RESULT_OK; /* even without stock: see revive */
     }
     bool could_order = gate_is_open(e, &q);
     for (uint32_t i = 0; i < q.count; i++) {
@@ -121,12 +124,14 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
     return result;
 }
 
-/* An order that expired takes its units again, as if it had not. */
+/* An order that expired takes its units again, as if it had not. A restore can have lost the delivery or the restock that they
+ * came from. They are missing then, until that is repeated too. */
 static void revive(struct engine *e, uint32_t slot)
 {
     const struct order *o = order_at(e, slot);
     struct order_line lines[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
+        stock_note_missing(e, lines[i].sku, lines[i].quantity);
         stock_sell(e, order_sale(e, slot), lines[i].sku, lines[i].quantity);
     }
     struct member *m = member_edit(e, o->member);
@@ -237,9 +242,10 @@ static struct judgement judge(struct engine *e, uint32_t slot, const struct comm
         return (struct judgement){.in_time = true, .accepted = true};
     }
     bool sent_in_time = is_listed(e) && sent_ms(e, slot, c) < o->pay_by_ms;
-    bool accepts =
-        sent_in_time || sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
-    enum result units = accepts ? check_units(e, slot, sent_in_time) : RESULT_SOLD_OUT;
+    bool is_repeated = gate_is_repeated(e, c->payment.event);
+    bool accepts = sent_in_time || is_repeated ||
+                   sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
+    enum result units = accepts ? check_units(e, slot, sent_in_time, is_repeated) : RESULT_SOLD_OUT;
     if (units == RESULT_ARCHIVED) {
         return (struct judgement){.result = RESULT_ARCHIVED};
     }

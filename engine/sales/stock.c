@@ -93,6 +93,17 @@ void stock_commit(struct engine *e, uint32_t sku, int64_t units)
     move_parts(e, sku, 0, -units, units);
 }
 
+void stock_note_missing(struct engine *e, uint32_t sku, int64_t units)
+{
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        int64_t free = stock_available(e, p.sku) + sku_at(e, p.sku)->oversell_allowance;
+        if (units * p.quantity > free) {
+            sku_more_edit(e, p.sku)->missing += units * p.quantity - free;
+        }
+    }
+}
+
 void stock_sell(struct engine *e, uint32_t sale, uint32_t sku, int64_t units)
 {
     move_parts(e, sku, -units, 0, units);

@@ -18,6 +18,8 @@ void stock_sell(struct engine *e, uint32_t sale, uint32_t sku, int64_t units);
 void stock_restock(struct engine *e, uint32_t sale, uint32_t sku, int64_t units);
 /* So many sold units belong to orders that have left memory; negative: they are back. */
 void stock_retire(struct engine *e, uint32_t sku, int64_t units);
+/* Before units are sold without a check: those that the SKU lacks become missing. */
+void stock_note_missing(struct engine *e, uint32_t sku, int64_t units);
 
 /* The rest is for SKUs without parts. */
 

@@ -25,6 +25,12 @@
 /* How the idempotency keys of the commands that settle the losses of a restore begin. */
 #define HELD_BACK_KEY_PREFIX "restore-"
 
+static inline bool held_back_has_prefix(struct str key)
+{
+    const struct str prefix = STR_LITERAL(HELD_BACK_KEY_PREFIX);
+    return key.len > prefix.len && memcmp(key.ptr, prefix.ptr, prefix.len) == 0;
+}
+
 /* Sums over the ledger of one SKU. Begin with zeros, and set after_ms if it is needed. */
 struct held_back {
     int64_t after_ms;

@@ -10,9 +10,7 @@
 /* A lost exchange is repeated with the units that were held back for it. During the hold, no buyer can take them first. */
 static bool is_from_list_of_losses(const struct command *c)
 {
-    const struct str prefix = STR_LITERAL(HELD_BACK_KEY_PREFIX);
-    return str_equal(c->scope, STR_LITERAL("k:ctl")) && c->key.len > prefix.len &&
-           memcmp(c->key.ptr, prefix.ptr, prefix.len) == 0;
+    return str_equal(c->scope, STR_LITERAL("k:ctl")) && held_back_has_prefix(c->key);
 }
 
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)

@@ -175,6 +175,32 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("cluster", "resume", says="not on hold")
         self.assertLessEqual({"persist.adopt", "cluster.resume"}, {e["action"] for e in self.cluster.ctl_json("audit-log")})
 
+    def run_listed(self, losses):
+        self.shell("\n".join(row["command"] for row in losses if row.get("command")))
+
+    def test_accepted_hand_overs_and_exchanges_are_not_judged_again(self):
+        cluster = self.cluster
+        cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
+        cluster.shop("S", "A", units=4)
+        given, enlarged = self.order("giver"), self.order("other")
+        self.pay(given)
+        self.pay(enlarged)
+        self.save()
+        cluster.ctl("order", "exchange", given, "--user", "friend")
+        cluster.ctl("order", "exchange", enlarged, "--line", "A=2", "--waive-difference")
+        cluster.ctl("denylist", "add", "friend", "--yes")
+        cluster.ctl("sale", "put", "S", "--offer", "A=250,max=1")
+        self.wait_persisted()
+        self.wait_audit_log()
+        self.restore()
+        self.run_listed(self.adopt()["losses"])
+        self.assertEqual(self.unrepeated(), set())
+        self.resume()
+        self.cluster.ctl("order", "exchange", self.order("last"), "--user", "friend", "--idempotency-key", "restore-too-late",
+                         status=REFUSED, says="DENYLISTED")
+        self.assertEqual(self.sellable(), 0)
+        self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
+
     def test_staff_changes_and_refunds_are_listed_with_their_commands(self):
         self.cluster.shop("S", "A", units=100)
         self.cluster.shop("closing", "B", units=5)
