@@ -128,7 +128,9 @@ static void put_window(const struct archive_question *q, uint32_t limit, struct 
         sql_put_literal(sql, f->user);
     }
     if (f->sale.len > 0) {
-        text_appendf(sql, " AND sale_id = ");
+        /* PostgreSQL expects no orders in a sale that is newer than its statistics, and would read all of them to find one. */
+        bool has_better_index = f->user.len > 0 || f->reference.len > 0;
+        text_appendf(sql, " AND %s = ", has_better_index ? "sale_id || ''" : "sale_id");
         sql_put_literal(sql, f->sale);
     }
     if (f->reference.len > 0) {

@@ -137,6 +137,31 @@ class RecalledOrders(unittest.TestCase):
         self.forget()
         self.cluster.wait("no user stays in memory", lambda: metric(self.cluster.node(1), "holdfast_users") == 0)
 
+    def test_a_users_totals_do_not_scan_the_newest_sale(self):
+        """PostgreSQL's statistics know only earlier sales, in which each user has several orders."""
+        def scans(column):
+            return int(self.server.sql("SELECT sum(idx_scan) FROM pg_stat_user_indexes"
+                                       f" WHERE indexrelname LIKE 'orders%{column}%'", self.url))
+
+        self.start(nodes=1)
+        self.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
+        wait_persisted(self.cluster)
+        self.server.sql("""
+            INSERT INTO holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, created_index,
+                                         changed_index, currency, user_id, sale_id)
+            SELECT n, n % 4, 'paid', 2, 1, now(), now(), now(), 1, 1, 'EUR', n % 1000, 'earlier' FROM generate_series(1, 8000) n;
+            ANALYZE holdfast.orders""", self.url)
+        self.short_sale(2, late_payment="accept_if_available")
+        late = self.order("late")
+        self.order("other")
+        self.time.forward(DAY_MS)
+        self.cluster.wait("the orders have expired", lambda: self.stock() == (2, 0, 0))
+        self.forget()
+        self.assertEqual(self.cluster.stage.pay(late["order_id"], "late", late["amount"]).json["outcome"], "paid")
+        self.cluster.node(1).stop()  # a session reports its statistics when it ends
+        self.cluster.wait("the statistics", lambda: scans("user_id") + scans("sale_id") > 0)
+        self.assertEqual(scans("sale_id"), 0)
+
     def test_dispute_won_weeks_later(self):
         """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
         then."""
