@@ -273,7 +273,7 @@ static struct archive_answer *answer_of(const struct archive_reader *r,
     const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
     if (sqlstate != NULL && strcmp(sqlstate, "42P01") == 0) { /* undefined_table */
-        if (request->question.history.kind == HISTORY_DRAW) { /* an older schema keeps no lists */
+        if (request->question.history.is_table_optional) {
             struct archive_answer *absent = archive_answer_entries(0);
             absent->outcome = ARCHIVE_ABSENT;
             return absent;

@@ -137,6 +137,8 @@ def test_a_month_later():
 
             server.sql("DELETE FROM holdfast.draw_lists WHERE entries_before > 0", url)
             assert refusal(c, "lots") == (410, "DRAW_LIST_GONE")
+            server.sql("ALTER SCHEMA holdfast RENAME TO not_restored_yet", url)
+            assert refusal(c, "lots") == (503, "ARCHIVE_AWAY")
             server.run("stop")
             assert refusal(c, "lots") == (503, "ARCHIVE_AWAY")
 
