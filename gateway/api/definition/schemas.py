@@ -410,7 +410,7 @@ SCHEMAS: dict[str, Schema] = {
     }),
     "Order": record({
         "order_id!": "OrderId",
-        "version!": field(INT, "the order's version, which starts at 1 and grows with each change"),
+        "version!": field(INT, "the order's version, which grows with each change; a replacement can start above 1"),
         **WHOSE,
         "status!": "OrderStatus",
         "lines!": field(list_of(record({

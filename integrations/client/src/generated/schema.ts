@@ -3021,7 +3021,7 @@ export interface components {
             order_id: components["schemas"]["OrderId"];
             /**
              * Format: int64
-             * @description the order's version, which starts at 1 and grows with each change
+             * @description the order's version, which grows with each change; a replacement can start above 1
              */
             version: number;
             /** @description the sale */
