@@ -201,6 +201,48 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.sellable(), 0)
         self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
 
+    def test_accepted_late_payments_are_not_judged_again(self):
+        """Each sale is named after the reason for which the backup's state would refuse its payment."""
+        cluster, sales = self.cluster, ("limit", "leftover", "stock", "setting", "refused")
+        cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
+        for sale in sales:
+            cluster.stage.put_sku(sale, 1)
+            cluster.stage.put_sale(sale, [sale], orders_per_user_max=1,
+                                   late_payment="refund" if sale in ("setting", "refused") else "accept_if_available")
+        late = {sale: self.order("late", sale, sale) for sale in sales}
+        TimeJump(BUILD, cluster).forward(2 * HOUR_MS)
+        cluster.wait("the expiries", lambda: all(self.status(order) == "expired" for order in late.values()))
+        obstacles = [cluster.stage.place("limit", "late", "second", "limit").json["order_id"],
+                     self.order("other", "leftover", "leftover"), self.order("other", "stock", "stock")]
+        for order in obstacles:
+            self.pay(order)
+        cluster.ctl("sale", "close", "leftover", "--yes")
+        cluster.ctl("sale", "put", "next", "--currency", "EUR", "--opens", "+7d", "--closes", "+8d", "--offer", "leftover=900")
+        for sku in "limit", "leftover":
+            cluster.ctl("sku", "adjust", sku, "+5")
+        self.save()
+        for order in obstacles:
+            cluster.ctl("order", "refund", order, "--restock")
+        cluster.ctl("sale", "put", "setting", "--late-payment", "accept_if_available")
+        for order in late.values():
+            self.pay(order)
+
+        def state():
+            return ([self.status(order) for order in late.values()],
+                    [(sku["available"], sku["sold"], sku.get("missing")) for sku in self.cluster.ctl_json("sku", "list")])
+        before = state()
+        self.assertEqual(before[0], ["paid"] * 4 + ["refund_due"])
+        self.wait_persisted()
+        self.restore()
+        losses = self.adopt()["losses"]
+        self.assertEqual(state()[0], ["paid"] * 4 + ["expired"])
+        self.run_listed(losses)
+        for order in late.values():  # as the runbook says
+            self.cluster.ctl("order", "pay", order, "--idempotency-key", f"pay-{order}", status=None)
+        self.resume()
+        self.assertEqual(state(), before)
+        self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
+
     def test_staff_changes_and_refunds_are_listed_with_their_commands(self):
         self.cluster.shop("S", "A", units=100)
         self.cluster.shop("closing", "B", units=5)

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "proto/command/reply.h"
+#include "proto/format_rules.h"
 #include "proto/record/held_back.h"
 #include "proto/record/order_id.h"
 #include "tools/ctl/core/shell.h"
@@ -244,6 +245,9 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
         c.payment.event = c.payment.unreadable = STR_LITERAL("");
         c.payment.has_extras = true;
         read_extras(h->paid, &c.payment.extras);
+    }
+    if (format_has_rule(l->format, RULE_RESTORE_KEEPS_DECISIONS)) {
+        c.payment.event = STR_LITERAL(HELD_BACK_KEY_PREFIX "replayed");
     }
     enum ctl_exit rv = losses_submit(l, &c, &reply);
     rv = rv == CTL_OK && l->dry ? read_order_status(l, h->id, &reply) : rv;
