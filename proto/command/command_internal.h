@@ -10,6 +10,9 @@ static inline bool is_partial_refund(const struct command *c)
     return c->order_refund.lines_count > 0 || c->order_refund.amount != 0;
 }
 
+/* The body of a command whose kind is known (command_body.c). */
+void command_code_body(struct codec *c, struct command *p);
+
 /* What an order has of order_text.h besides its reference, at least one text. Returns whether a newer program wrote it. */
 bool command_code_texts(struct codec *c, struct str texts[static ORDER_TEXT_COUNT]);
 
