@@ -61,6 +61,7 @@ struct sim_books {
     size_t sales_count;
     /* Of the exchange whose events are being read: */
     int64_t given_back; /* the value of the old units */
+    int64_t price_cut;  /* how much cheaper they are today */
     struct book_line given[BOOK_LINES_MAX];
     int64_t difference;          /* the money that the next event must refund */
     int64_t difference_refunded; /* at most so much of it may have been refunded before */

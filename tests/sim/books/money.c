@@ -1,6 +1,8 @@
 /* money: every cent of an order is explained by its order lines, its extras, its payment and its refunds. */
 #include "tests/sim/books/books.h"
 
+#include "proto/format_rules.h"
+
 #define DIFFERENCE_UNKNOWN (-1)
 
 static int64_t smaller(int64_t a, int64_t b)
@@ -119,8 +121,10 @@ static void check_credit(struct sim_books *b, struct book_order *o, const struct
                   "its credit is not what the old units were worth");
     b->difference = smaller(worth(expected.surplus, first->goods - first->discounts, first->goods),
                             first->amount - first->refunded);
-    /* Since format 7, what earlier refunds have returned of the price is not refunded again. */
-    b->difference_refunded = b->format >= 7 ? first->refunded : 0;
+    /* A price cut that earlier refunds have returned is not refunded again. */
+    if (format_has_rule(b->format, RULE_ONLY_HELD_MONEY_BUYS)) {
+        b->difference_refunded = smaller(first->refunded, b->price_cut);
+    }
     books_count(b, REACHED_EXCHANGED_CHEAPER, b->difference > 0);
     books_count(b, REACHED_EXCHANGED_DEARER, o->credit < o->goods);
 }
@@ -134,6 +138,19 @@ static void check_difference(struct sim_books *b, const struct event_view *v)
                   "the difference of the last exchange was not refunded to the cent");
     b->difference_refunded = 0;
     b->difference = 0;
+}
+
+/* How much cheaper the order's units are today. A unit that is no longer on offer counts with its whole price. */
+static int64_t sum_price_cuts(struct sim_books *b, const struct book_order *o,
+                              const struct order_view *v)
+{
+    int64_t sum = 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        int64_t price = v->lines[i].unit_price;
+        int64_t today = books_price_today(b, v->sale, &o->lines[i]);
+        sum += o->lines[i].held * (today < 0 ? price : price - smaller(today, price));
+    }
+    return sum;
 }
 
 void books_take_money(struct sim_books *b, struct book_order *o, const struct event_view *v)
@@ -152,5 +169,6 @@ void books_take_money(struct sim_books *b, struct book_order *o, const struct ev
         BOOKS_REQUIRE(b, v->refund.amount == 0, o->id, "an exchange moves money");
         memcpy(b->given, o->lines, sizeof b->given);
         b->given_back = o->paid_with != 0 ? worth(price, o->credit, o->goods) : price;
+        b->price_cut = sum_price_cuts(b, o, &v->order);
     }
 }
