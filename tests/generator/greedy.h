@@ -31,5 +31,7 @@ enum greedy_feature {
 /* As generator_step. features is a set of enum greedy_feature. */
 uint32_t generator_greedy_step(struct generator *g, uint32_t features,
                                struct command out[static GENERATOR_STEP_MAX]);
+/* Makes a late payment or a hand-over of an order that has left memory. Returns 0 if it finds no such order. */
+uint32_t generator_return_step(struct generator *g, struct command out[static GENERATOR_STEP_MAX]);
 
 #endif

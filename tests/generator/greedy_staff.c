@@ -384,3 +384,20 @@ uint32_t make_staff_move(struct generator *g, uint32_t features, struct command 
     };
     return make_greedy_move(g, features, moves, ARRAY_COUNT(moves), out);
 }
+
+uint32_t generator_return_step(struct generator *g, struct command out[static GENERATOR_STEP_MAX])
+{
+    struct order_view o;
+    struct command c = {.kind = COMMAND_PAYMENT_REPORT, .scope = STR_LITERAL("pay")};
+    if (!find_order(g, one_in(g, 4) ? PAID : EXPIRED, true, holds_units, &o)) {
+        return 0;
+    }
+    if (o.status == ORDER_EXPIRED) {
+        pay_order(g, &o, &c);
+    } else {
+        begin_as_staff(g, COMMAND_ORDER_EXCHANGE, &c);
+        c.order_exchange.order = o.id;
+        c.order_exchange.user = some_user(g);
+    }
+    return add_with_recalls(g, &c, out);
+}

@@ -23,6 +23,9 @@ foreach machine, count : {'chain': '200', 'engine': '120'}
         '--twice-every', '25', '--quiet'])
   endforeach
 endforeach
+# Fairness over time. In the seeds above, hardly any user returns to a sale whose orders have left memory.
+test('sim drops', sim, suite: 'sim', timeout: 600,
+  args: ['--machine', 'engine', '--drops', '--count', '40', '--duration', '12', '--twice-every', '25', '--quiet'])
 # Processes, their counts, and an end that is asked for.
 test('sim campaign', sim, suite: 'sim', timeout: 300,
   args: ['--count', '8', '--jobs', '2', '--duration', '5', '--quiet'])

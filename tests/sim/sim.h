@@ -22,6 +22,7 @@
 #include "raft/log/wal_watch.h"
 #include "server/clock/clock.h"
 #include "server/start/founding_rule.h"
+#include "tests/fairness/fairness.h"
 #include "tests/sim/books/reached.h"
 #include "tests/sim/sim_disk.h"
 #include "tests/sim/sim_fault.h"
@@ -75,6 +76,7 @@ struct sim_options {
     bool log_shortens;     /* what a log refuses it cuts off instead */
     bool disk_unwatched;   /* nobody leaves a disk that is silent, nor ends */
     bool fair_in_format_5; /* tests/fairness checks a format that lacks its rules */
+    bool drops;            /* few greedy buyers return for sale after sale */
     bool founding;         /* sim_founding.c */
     bool founding_unasked; /* nodes begin a cluster without asking who has data */
     uint64_t faults;       /* of these a seed may choose */
@@ -239,6 +241,7 @@ struct sim_stats {
     uint64_t clock_faults, clock_steps, clock_anchors, clock_alone, clock_floors, clock_goes_on,
         clock_hand_overs;
     uint64_t fired[SIM_FAULTS], reached[SIM_REACHED];
+    uint64_t fairness_decisions[FAIRNESS_RULES];
     uint64_t refused, cut, harmless; /* what became of damage at a restart */
     uint64_t stuck_hand_overs, stuck_ended, checkpoints_failed;
     uint64_t simulated_us, processor_us, seeds;

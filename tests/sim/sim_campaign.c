@@ -19,6 +19,9 @@
 
 #define PROGRESS_S 60
 
+/* With --drops, this many seeds must reach each rule that holds over time. */
+#define DROPS_SEEDS_MIN 40
+
 struct worker {
     uint64_t seed; /* under way */
     struct sim_stats total;
@@ -272,6 +275,30 @@ static bool is_toothless(const struct sim_campaign *c, const struct sim_stats *t
     return never;
 }
 
+static void print_fairness(const struct sim_stats *t)
+{
+    for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
+        printf("%s %s %llu", rule == 0 ? "fairness checked:" : ",", fairness_rule_name(rule),
+               (unsigned long long)t->fairness_decisions[rule]);
+    }
+    printf("\n");
+}
+
+/* A rule that has nothing to decide cannot fail. The rules after FAIRNESS_FORMAT are those that hold over time. */
+static bool misses_fairness_rule(const struct sim_stats *t)
+{
+    bool never = false;
+    if (t->seeds < DROPS_SEEDS_MIN) {
+        return false;
+    }
+    for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
+        if (fairness_rule_format(rule) > FAIRNESS_FORMAT) {
+            never |= says_never(t->fairness_decisions[rule] == 0, fairness_rule_name(rule));
+        }
+    }
+    return never;
+}
+
 static int report(const struct sim_campaign *c, uint64_t wall_us)
 {
     struct sim_stats t;
@@ -301,9 +328,11 @@ static int report(const struct sim_campaign *c, uint64_t wall_us)
         printf("audit entries %llu, credentials revoked %llu\n",
                (unsigned long long)t.audit_entries, (unsigned long long)t.revocations);
         sim_reached_print(t.reached);
+        print_fairness(&t);
     }
     CHECK(!unfinished || shared->violations_count > 0);
-    return is_toothless(c, &t) || shared->violations_count > 0 ? 1 : 0;
+    bool incomplete = c->options->drops ? misses_fairness_rule(&t) : is_toothless(c, &t);
+    return incomplete || shared->violations_count > 0 ? 1 : 0;
 }
 
 int sim_campaign_run(const struct sim_campaign *c)

@@ -141,7 +141,7 @@ static void usage(void)
             "                    [--disable-guard NAME] [--expect-violation]\n"
             "                    [--expect-check NAME] [--nodes N] [--commands N]\n"
             "                    [--only NUMBER,...] [--no-database] [--shrink]\n"
-            "                    [--founding]\n"
+            "                    [--founding] [--drops]\n"
             "                    [--shrink-runs N] [--trace FILE|-] [--list-faults] [--verbose]\n"
             "                    [--quiet]\n");
     exit(2);
@@ -273,6 +273,7 @@ int main(int argc, char **argv)
         {"disable-guard", required_argument, NULL, 'g'},
         {"expect-violation", no_argument, NULL, 'e'},
         {"founding", no_argument, NULL, 'F'},
+        {"drops", no_argument, NULL, 'G'},
         {"verbose", no_argument, NULL, 'v'},
         {"quiet", no_argument, NULL, 'q'},
         {NULL, 0, NULL, 0},
@@ -300,6 +301,9 @@ int main(int argc, char **argv)
             break;
         case 'g':
             disable_guard(optarg);
+            break;
+        case 'G':
+            options.drops = true;
             break;
         case 'F':
             options.founding = true;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "proto/format.h"
 #include "tests/fairness/fairness.h"
 #include "tests/generator/generator.h"
 #include "tests/sim/workload/workload.h"
@@ -21,12 +22,21 @@ static void check_fairness(void *context, enum fairness_rule rule, const char *t
     sim_violation(s, "%s at %" PRIu64 ": %s", fairness_rule_name(rule), s->fairness->index, text);
 }
 
+static uint32_t choose_last_format(const struct sim_options *options)
+{
+    if (options->fair_in_format_5) {
+        return 5;
+    }
+    return options->drops ? FORMAT_NEWEST : generator_format_of_seed(options->seed);
+}
+
 void sim_fairness_create(struct sim *s)
 {
     const struct fairness_options options = {
         .checks_ahead = s->options.fair_in_format_5, .report = check_fairness, .context = s};
     sim_workload_greedy_from = options.checks_ahead ? 5 : FAIRNESS_FORMAT;
-    sim_workload_last_format = options.checks_ahead ? 5 : generator_format_of_seed(s->options.seed);
+    sim_workload_last_format = choose_last_format(&s->options);
+    sim_workload_drops = s->options.drops;
     if (s->options.machine->engine == NULL || sim_workload_greedy_from > sim_workload_last_format) {
         return;
     }
@@ -58,5 +68,8 @@ void sim_fairness_applied(struct sim_node *n, const struct record_header *record
     if (record->type == RECORD_COMMAND) {
         fairness_apply(f->checker, f->engine, record->index, record_data(record), record->size,
                        NULL, NULL);
+    }
+    for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
+        n->sim->stats.fairness_decisions[rule] = fairness_decisions(f->checker, rule);
     }
 }

@@ -19,6 +19,7 @@
 bool sim_machine_engine_persisted;
 uint32_t sim_workload_greedy_from = UINT32_MAX;
 uint32_t sim_workload_last_format = FORMAT_NEWEST;
+bool sim_workload_drops;
 
 static const uint8_t weights[GENERATOR_WEIGHTS] = {
     [COMMAND_SKU_PUT] = 30,
@@ -100,6 +101,15 @@ static struct generator_population population_at(int64_t now_ms)
     };
 }
 
+/* Few users compete for little stock, and a sale ends soon enough for its orders to leave memory and come back. */
+static void shrink_for_drops(struct generator_population *p)
+{
+    p->users.count = 4;
+    p->delivery_max = 10;
+    p->timeout_ms = 100;
+    p->sale_ms = 1000;
+}
+
 static void make_init(struct command *c)
 {
     *c = (struct command){.kind = COMMAND_INIT};
@@ -111,7 +121,7 @@ static void make_init(struct command *c)
         .sales_max = SIM_SALES_MAX,
         .users_max = USERS - 4,
         .eligibilities_max = 48,
-        .orders_max = 128,
+        .orders_max = sim_workload_drops ? 512 : 128,
         .idempotency_max = 2048,
         .leases_max = LEASES_MAX,
         .events_max = 512,
@@ -130,15 +140,30 @@ static void add(struct batch_builder *b, const struct command *c)
     }
 }
 
+static uint32_t make_step(struct generator *g, struct command step[static GENERATOR_STEP_MAX])
+{
+    if (g->format < sim_workload_greedy_from) {
+        return generator_step(g, weights, step);
+    }
+    if (sim_workload_drops && generator_one_in(g, 4)) {
+        uint32_t count = generator_return_step(g, step);
+        if (count > 0) {
+            return count;
+        }
+    }
+    bool greedy = sim_workload_drops ? !generator_one_in(g, 16) : generator_one_in(g, 3);
+    return greedy ? generator_greedy_step(g, GREEDY_ALL, step) : generator_step(g, weights, step);
+}
+
 static void add_step(struct generator *g, struct batch_builder *b)
 {
     static struct command step[GENERATOR_STEP_MAX];
-    bool greedy = g->format >= sim_workload_greedy_from && generator_one_in(g, 3);
-    uint32_t count =
-        greedy ? generator_greedy_step(g, GREEDY_ALL, step) : generator_step(g, weights, step);
+    uint32_t count = make_step(g, step);
     for (struct command *c = step; c < step + count; c++) {
         if (c->kind == COMMAND_PERSIST_ACK && sim_machine_engine_persisted) {
             generator_command(g, COMMAND_ORDER_PLACE, c);
+        } else if (c->kind == COMMAND_DENY_PUT && sim_workload_drops) {
+            generator_command(g, COMMAND_DENY_REMOVE, c); /* too few users would be left */
         } else if (c->kind == COMMAND_SKU_PUT) {
             if (generator_one_in(g, 50)) {
                 c->sku_put.sku = STR_LITERAL("one-too-many");
@@ -186,6 +211,9 @@ void sim_workload_add(struct prng *prng, const struct engine *e, uint64_t id, in
                           .texts = writer_init(texts, sizeof texts)};
     g.population.lenient = !prng_one_in(prng, 4);
     g.population.contested = prng_one_in(prng, 3);
+    if (sim_workload_drops) {
+        shrink_for_drops(&g.population);
+    }
     g.orders = sim_recall_orders(&g);
     for (uint64_t i = 0; i < steps; i++) {
         add_step(&g, b);

@@ -17,6 +17,8 @@
 extern uint32_t sim_workload_greedy_from;
 /* The format is raised no further. */
 extern uint32_t sim_workload_last_format;
+/* Most steps are greedy, and the users are so few that each has several orders in a sale. */
+extern bool sim_workload_drops;
 
 /* Adds some commands to the batch. id: different for each batch. */
 void sim_workload_add(struct prng *prng, const struct engine *e, uint64_t id, int64_t now_ms,
