@@ -3,7 +3,8 @@
  *     fairness-search [--seed N] [--count N] [--format N] [--features MASK] [--show RULE] [--mixed 1] [--stop 1]
  *
  * Each seed uses a random subset of the generator's features, or those of --features. The run fails, and prints a shrunk script,
- * if a violation is none of the format's known faults. From 1,200 seeds on, it also fails unless it finds each of these that is not rare.
+ * if a violation is none of the format's known faults. From 2,000 seeds on, it also fails unless it finds each of these that is not rare,
+ * or if a rule has nothing to decide in the newest format.
  * --show prints the shrunk script of every violation of one rule. --mixed adds the generator's default mix and tiny limits, which
  * can use any feature. --stop ends the search after the first run with an unknown violation. */
 #include <inttypes.h>
@@ -15,7 +16,7 @@
 #include "tests/fairness/search/run.h"
 #include "tests/unit/rounds.h"
 
-#define COUNT_COMPLETE 1200 /* seeds */
+#define COUNT_COMPLETE 2000 /* seeds */
 
 /* How a format breaks the rules of the next one. */
 static const struct fault {
@@ -171,7 +172,7 @@ static void search_seed(struct search *s)
     trial_end(&t);
 }
 
-/* Returns whether each known fault was found. */
+/* Returns whether each known fault was found and, in the newest format, each rule had something to decide. */
 static bool print_summary(const struct search *s)
 {
     bool complete = true;
@@ -186,6 +187,7 @@ static bool print_summary(const struct search *s)
     for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
         printf("%-21s decided %7" PRIu64 " times in runs without a known fault\n",
                fairness_rule_name(rule), s->silent[rule]);
+        complete = complete && (s->silent[rule] > 0 || s->run.format < FORMAT_NEWEST);
     }
     printf("%" PRIu64 " unknown violations in %" PRIu64 " runs\n", s->unknown, s->count);
     return complete;
