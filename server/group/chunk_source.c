@@ -49,7 +49,7 @@ struct chunk_source {
     unsigned count;   /* waiting and current */
     uint64_t read_ns; /* what the current one took */
     uint64_t next_ns; /* not before this time */
-    uint64_t chunks_total, bytes_total;
+    uint64_t bytes_total;
     uv_work_t work;
     uv_timer_t timer;
 };
@@ -103,7 +103,6 @@ static void give(struct chunk_source *c, struct chunk_wait *w)
             checkpoint_finish_reading(c->group->store, w->ticket, w->ticket_size,
                                       uv_now(c->group->loop) + SOURCE_LINGER_MS);
         }
-        c->chunks_total++;
         c->bytes_total += w->chunk.records.len;
         uint64_t paid_ns = rate > 0 ? w->chunk.records.len * NS_PER_S / rate : 0;
         rest_ns = rest_ns > paid_ns ? rest_ns : paid_ns;

@@ -38,8 +38,6 @@ int segment_writer_open(struct backup_folder *folder, struct segment_writer **wr
 /* The index that the next record must have: the one after the last intact record. 0: the folder
  * has no segment. */
 uint64_t segment_writer_next_index(const struct segment_writer *w);
-/* The term of the last record. 0: it is not known, because the newest segment was empty. */
-uint64_t segment_writer_last_term(const struct segment_writer *w);
 /* The size of the current segment, including what is not synced yet. */
 uint64_t segment_writer_size(const struct segment_writer *w);
 /* Closes the current segment and creates one that starts at first_index, which is at least

@@ -213,11 +213,6 @@ uint64_t segment_writer_next_index(const struct segment_writer *w)
     return w->next_index;
 }
 
-uint64_t segment_writer_last_term(const struct segment_writer *w)
-{
-    return w->term;
-}
-
 uint64_t segment_writer_size(const struct segment_writer *w)
 {
     return w->written + w->buffer.len;

@@ -86,17 +86,6 @@ static const char *submit(struct ctl *ctl, const struct command *note)
     return done ? NULL : "the leader did not confirm the entry";
 }
 
-/* The longest valid UTF-8 prefix that fits. */
-static struct str shorten(const char *text, uint32_t size_max)
-{
-    struct str s = str_from(text);
-    s.len = s.len < size_max ? s.len : size_max;
-    while (s.len > 0 && !str_is_utf8(s)) {
-        s.len--;
-    }
-    return s;
-}
-
 enum ctl_exit ctl_note(struct ctl *ctl, enum ctl_exit rv, enum audit_action action,
                        const char *about, const char *format, ...)
 {
@@ -120,13 +109,14 @@ enum ctl_exit ctl_note(struct ctl *ctl, enum ctl_exit rv, enum audit_action acti
     snprintf(reason, sizeof reason, "%s%s%s", ctl->arguments.command->path,
              details[0] != '\0' ? ": " : "", details);
     ctl_random_letters(key, KEY_LETTERS);
-    const struct command note = {.kind = COMMAND_NOTE,
-                                 .scope = STR_LITERAL(CTL_SCOPE),
-                                 .key = str_from(key),
-                                 .note = {.action = (uint8_t)action,
-                                          .outcome = rv == CTL_OK ? RESULT_OK : AUDIT_NOT_KNOWN,
-                                          .about = shorten(about, KEY_SIZE_MAX),
-                                          .reason = shorten(reason, REASON_SIZE_MAX)}};
+    const struct command note = {
+        .kind = COMMAND_NOTE,
+        .scope = STR_LITERAL(CTL_SCOPE),
+        .key = str_from(key),
+        .note = {.action = (uint8_t)action,
+                 .outcome = rv == CTL_OK ? RESULT_OK : AUDIT_NOT_KNOWN,
+                 .about = str_utf8_prefix(str_from(about), KEY_SIZE_MAX),
+                 .reason = str_utf8_prefix(str_from(reason), REASON_SIZE_MAX)}};
     const char *wrong = submit(ctl, &note);
     if (wrong != NULL) {
         ctl_say("warning: this change is not in the audit log: %s", wrong);
