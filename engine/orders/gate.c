@@ -33,6 +33,7 @@ enum gate_rule {
     AWAITED =
         64, /* it leaves enough for all entries, also in sales that are not open yet; since format 6 */
     NEXT_SALE = 128, /* once its sale has stopped, it leaves the added units to the next sale */
+    STOCK = 256,     /* the units are free */
 };
 
 /* The sale is open for it, so it competes as any order does. */
@@ -61,7 +62,9 @@ static const unsigned exemptions[] = {
     /* AWAITED protects the entries that fit too, and leaves the payment what is beyond their needs. */
     [WAY_LATE_PAYMENT] = AS_PLACED | TURNS,
     /* It passed these rules once, in a state that the restore has lost. */
-    [WAY_REPEATED] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE,
+    [WAY_REPEATED_EXCHANGE] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE,
+    /* It is replayed before staff can repeat a lost delivery, and its units are missing until then. */
+    [WAY_REPEATED_PAYMENT] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | STOCK,
 };
 
 /* The checks are inlined, so that those of an ordinary order are chosen by the compiler. */
@@ -419,7 +422,7 @@ CHECK_INLINE enum result check_all(struct engine *e, const struct order_request 
     if (refusal != RESULT_OK || (refusal = check_user(e, q, way, r)) != RESULT_OK) {
         return refusal;
     }
-    return check_stock(e, q, r);
+    return applies(way, STOCK) ? check_stock(e, q, r) : RESULT_OK;
 }
 
 enum result gate_check(struct engine *e, const struct order_request *q, struct reply *r)

@@ -214,9 +214,12 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     return RESULT_OK;
 }
 
-static enum way find_way(const struct exchange *x)
+static enum way find_way(const struct engine *e, const struct exchange *x)
 {
     bool adds_units = x->q.units > x->q.held_units;
+    if (!x->by_buyer && gate_is_repeated(e, x->command->key)) {
+        return WAY_REPEATED_EXCHANGE;
+    }
     if (x->handed_over) {
         return WAY_HAND_OVER;
     }
@@ -235,7 +238,7 @@ static enum result check_units(struct engine *e, struct exchange *x, struct repl
         r->detail = EXCHANGE_ADDS_GIFTS;
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
-    q->way = gate_is_repeated(e, x->command->key) ? WAY_REPEATED : find_way(x);
+    q->way = find_way(e, x);
     enum result result = gate_check(e, q, r);
     if (result == RESULT_ARCHIVED) {
         r->order = x->command->order_exchange.order;

@@ -103,9 +103,6 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
     if (q.units > UINT32_MAX - m->units) {
         return RESULT_ORDER_LIMIT_REACHED; /* beyond what can be counted */
     }
-    if (is_repeated) {
-        return RESULT_OK; /* even without stock: see revive */
-    }
     bool could_order = gate_is_open(e, &q);
     for (uint32_t i = 0; i < q.count; i++) {
         const struct offer *offer = sale_offer(e, q.sale, q.line[i].sku);
@@ -113,7 +110,9 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
         could_order =
             could_order && offer != NULL && q.line[i].quantity <= offer->units_per_order_max;
     }
-    if (sent_in_time || !format_in_force(e, 6)) {
+    if (is_repeated) {
+        q.way = WAY_REPEATED_PAYMENT;
+    } else if (sent_in_time || !format_in_force(e, 6)) {
         q.way = WAY_PAYMENT_IN_TIME;
     } else {
         q.way = could_order ? WAY_LATE_PAYMENT_AS_ORDER : WAY_LATE_PAYMENT;
@@ -124,14 +123,15 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
     return result;
 }
 
-/* An order that expired takes its units again, as if it had not. A restore can have lost the delivery or the restock that they
- * came from. They are missing then, until that is repeated too. */
-static void revive(struct engine *e, uint32_t slot)
+/* An order that expired takes its units again, as if it had not. */
+static void revive(struct engine *e, uint32_t slot, bool is_repeated)
 {
     const struct order *o = order_at(e, slot);
     struct order_line lines[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
-        stock_note_missing(e, lines[i].sku, lines[i].quantity);
+        if (is_repeated) {
+            stock_note_missing(e, lines[i].sku, lines[i].quantity);
+        }
         stock_sell(e, order_sale(e, slot), lines[i].sku, lines[i].quantity);
     }
     struct member *m = member_edit(e, o->member);
@@ -274,7 +274,7 @@ static void settle(struct engine *e, uint32_t slot, const struct intent *in, str
     if (j.in_time) {
         order_end(e, slot, ORDER_PAID);
     } else if (j.accepted) {
-        revive(e, slot);
+        revive(e, slot, gate_is_repeated(e, c->payment.event));
     } else {
         order_set_status(e, slot, ORDER_REFUND_DUE);
     }

@@ -40,8 +40,8 @@ struct wanted_user {
     struct str sale, user;
 };
 struct wanted_user engine_wanted_user(const struct engine *e);
-/* The state was restored from a backup (engine_rebase), and its time has not moved since. No rule of the state machine
- * depends on this: the leader acts on it (server/group/hold.h). */
+/* The state was restored from a backup (engine_rebase), and its time has not moved since. The leader acts on it
+ * (server/group/hold.h), and the gate for units knows repeated commands by it. */
 bool engine_is_on_hold(const struct engine *e);
 /* Whether anybody waits in the waiting line of any sale. It looks at every sale. */
 bool engine_has_waiting_entries(const struct engine *e);
