@@ -3115,7 +3115,7 @@ export interface components {
             payment_pending?: boolean;
             /**
              * Format: int64
-             * @description the version in which the shop last changed the amounts of the extras; absent if it has not
+             * @description the version in which the shop or a replacement last changed the amounts of the extras; absent if neither has
              */
             extras_version?: number;
             /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
@@ -3224,7 +3224,7 @@ export interface components {
             refunded_now?: number;
         };
         OrderRefund: {
-            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. They no longer count as sold or against the user's limits */
+            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. From data format 7 on, a price cut that was refunded can lower that amount. They no longer count as sold or against the user's limits */
             lines?: {
                 /** @description the SKU */
                 sku: components["schemas"]["Id"];
@@ -4379,7 +4379,7 @@ export interface components {
             payment_pending?: boolean;
             /**
              * Format: int64
-             * @description the version in which the shop last changed the amounts of the extras; absent if it has not
+             * @description the version in which the shop or a replacement last changed the amounts of the extras; absent if neither has
              */
             extras_version?: number;
             /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
@@ -4476,7 +4476,7 @@ export interface components {
             payment_pending?: boolean;
             /**
              * Format: int64
-             * @description the version in which the shop last changed the amounts of the extras; absent if it has not
+             * @description the version in which the shop or a replacement last changed the amounts of the extras; absent if neither has
              */
             extras_version?: number;
             /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
