@@ -46,6 +46,20 @@ bool command_code_texts(struct codec *c, struct str texts[static ORDER_TEXT_COUN
     return false;
 }
 
+void command_code_masked(struct codec *c, struct command *p, uint64_t mask,
+                         struct command_price *price, struct str texts[static ORDER_TEXT_COUNT])
+{
+    if (c->reading) {
+        *price = (struct command_price){(mask & PLACE_PRICE) != 0, 0};
+    }
+    if (price->agreed) {
+        code_i64(c, &price->amount_max, 0, INT64_MAX);
+    }
+    if ((mask & PLACE_TEXTS) != 0 && command_code_texts(c, texts)) {
+        p->newer_bits |= PLACE_TEXTS;
+    }
+}
+
 static void code_order(struct codec *c, uint64_t *order)
 {
     code_u64(c, order, 1, UINT64_MAX);
@@ -154,7 +168,7 @@ static void code_order_replace(struct codec *c, struct command *p)
                     (!c->reading && price->agreed ? PLACE_PRICE : 0); /* read over */
     code_u64(c, &mask, 0, UINT64_MAX);
     p->newer_bits |= (mask & ~known) != 0 || (mask & PLACE_TEXTS) == 0 ? 1 : 0;
-    code_masked(c, p, mask, price, texts);
+    command_code_masked(c, p, mask, price, texts);
 }
 
 /* Which texts change, a bit each, and then these. */

@@ -41,20 +41,8 @@ CODEC_INLINE void code_price(struct codec *c, struct command_price *p)
 }
 
 /* What a mask says: the price, and texts. */
-static inline void code_masked(struct codec *c, struct command *p, uint64_t mask,
-                               struct command_price *price,
-                               struct str texts[static ORDER_TEXT_COUNT])
-{
-    if (c->reading) {
-        *price = (struct command_price){(mask & PLACE_PRICE) != 0, 0};
-    }
-    if (price->agreed) {
-        code_i64(c, &price->amount_max, 0, INT64_MAX);
-    }
-    if ((mask & PLACE_TEXTS) != 0 && command_code_texts(c, texts)) {
-        p->newer_bits |= PLACE_TEXTS;
-    }
-}
+void command_code_masked(struct codec *c, struct command *p, uint64_t mask,
+                         struct command_price *price, struct str texts[static ORDER_TEXT_COUNT]);
 
 CODEC_INLINE void code_order_place(struct codec *c, struct command *p)
 {
@@ -90,7 +78,7 @@ CODEC_INLINE void code_order_place(struct codec *c, struct command *p)
         p->order_place.or_line = (mask & PLACE_OR_LINE) != 0;
     }
     if (masked) {
-        code_masked(c, p, mask, price, texts);
+        command_code_masked(c, p, mask, price, texts);
     } else {
         code_price(c, price);
     }
