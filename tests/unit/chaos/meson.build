@@ -3,6 +3,7 @@ test('chaos-checkers', find_program('/usr/bin/python3'), args: [files('test_chec
   suite: ['unit', 'once'], timeout: 900)
 test('chaos-shop', find_program('/usr/bin/python3'), args: [files('test_shop.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-ambiguity', find_program('/usr/bin/python3'), args: [files('test_ambiguity.py')], suite: ['unit', 'once'])
+test('chaos-formats', find_program('/usr/bin/python3'), args: [files('test_formats.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-caller', find_program('/usr/bin/python3'), args: [files('test_caller.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-collect', find_program('/usr/bin/python3'), args: [files('test_collect.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-export', find_program('/usr/bin/python3'), args: [files('test_export.py')], suite: ['unit', 'once'], timeout: 300)

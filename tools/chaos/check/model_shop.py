@@ -1,10 +1,10 @@
 """The model's calls of data format 5: extras, payments under way, exchanges, and chargebacks and won disputes.
 
 Left out: free orders, prices that change, several payments under way for one order, payments for an unpaid order that was
-handed over, disputes of payments that paid no order, and in data format 6 a waiver beside an order line that stays.
+handed over, disputes of payments that paid no order, and from data format 6 on a waiver beside an order line that stays.
 """
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, in_parts, not_kept, summed,
                          total, was_exchanged)
@@ -12,6 +12,12 @@ from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Ord
 Fields = dict[str, Any]
 Steps = Iterator[list[Any]]
 Items = tuple[tuple[str, int], ...]
+
+
+class Size(NamedTuple):
+    units: int
+    parts: int
+    pack: int  # the most that one unit has of one part
 
 
 class Shop(Model):
@@ -80,7 +86,11 @@ class Shop(Model):
         if number in self.orders:
             return self._answer("OK", order="a new ID, not an existing one")
         goods, held = sale.price(items), sale.price(old.left)
-        if "buyer" in call and call.get("format", 5) >= 6 and (gain := self._gain(old, items)) > 0:
+        data_format = call.get("format", 5)
+        gain = self._gain(old, items) if data_format >= 6 else 0
+        if data_format >= 7 and old.status == PAID:
+            gain = max(gain, self._unpaid_growth(old, items))
+        if "buyer" in call and gain > 0:
             return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=gain)
         needs_waiver = goods > held and old.status == PAID and not call["waive"]
         if needs_waiver or ("buyer" in call and goods != held):
@@ -89,11 +99,13 @@ class Shop(Model):
         if old.status == PENDING:
             extras = tuple(extra for extra in old.extras if goods == held or extra[1] >= 0)
             new = new._replace(extras=extras, amount=goods + total(extras))
+            if data_format >= 7:  # The version continues, and the loss of a discount is a change.
+                new = new._replace(version=old.version + (extras != old.extras))
             return self._answer("OK", self._in_turn(self._exchange_unpaid(number, new, index)), items[0][0], order=number,
                                 amount=new.amount, state=PENDING, pay_by_ms=new.pay_by)
         credit, money = self._credit_for(old, held), old.paid_with or call["order"]
         # From data format 6 on, an order line that stays keeps its share of an earlier waiver.
-        stays = call.get("format", 5) >= 6 and any(n <= dict(old.left).get(sku, 0) for sku, n in items)
+        stays = data_format >= 6 and any(n <= dict(old.left).get(sku, 0) for sku, n in items)
         used = min(credit, self._credit_for(old, goods) if stays else goods)
         waived = (("Difference waived", used - goods),) if used < goods else ()
         new = new._replace(extras=(("Exchange credit", -used), *waived), paid_with=money, pay_by=None)
@@ -112,6 +124,24 @@ class Shop(Model):
         price = self.sales[old.sale].price
         staying = price([(sku, n) for sku, n in items if n <= dict(old.left).get(sku, 0)])
         return int(price(items) - staying - self._credit_for(old, price(old.left) - staying))
+
+    def _unpaid_growth(self, old: Any, items: Items) -> int:
+        """What more units or larger packs cost beyond the money that is held for the units that they replace."""
+        staying = tuple((sku, n) for sku, n in items if n <= dict(old.left).get(sku, 0))
+        given, taken = not_kept(old.left, staying), not_kept(items, staying)
+        before, after = self._size(given), self._size(taken)
+        if after.parts <= before.parts or (after.units <= before.units and after.pack <= before.pack):
+            return 0
+        price, first = self.sales[old.sale].price, self.orders[old.paid_with] if old.paid_with else old
+
+        def paid_for(units: Items) -> int:
+            return int(self._paid_for(first, self._credit_for(old, price(units))))
+        money_left = max(first.amount - first.refunded - paid_for(staying), 0)
+        return int(price(taken) - min(paid_for(given), money_left))
+
+    def _size(self, items: Items) -> Size:
+        packs = [n for sku, _ in items for n in in_parts([(sku, 1)], self.parts).values()]
+        return Size(units=sum(n for _, n in items), parts=sum(in_parts(items, self.parts).values()), pack=max(packs, default=0))
 
     def _refuse_exchange(self, call: Fields, old: Any, wanted: list[tuple[str, int, int]], user: str) -> Any:
         if old.status == PENDING and old.progress == "pending":

@@ -4,6 +4,7 @@ who receives them, at least once, as it stands in the outbox.
 - id = event_id(cluster, sequence), computed here again; sequences run without holes; log indexes grow with them.
 - Of one order: placed first, versions 1, 2, 3 …, each status one that may follow the one before, the last that of
   the order now. Their amounts add up, and their refunds are the money and the units that the order gave back (totals.py).
+  From data format 7 on, the replacement of an unpaid order continues the versions of that order.
 - Every acknowledged command that makes an event has exactly its events, at its log index; every event but an
   expiry comes from an acknowledged command, or from a call in doubt. Events of stock, sales and returned money
   are left to `holdfastctl audit`, which compares them with the ledgers.
@@ -43,7 +44,7 @@ def check(case, result):
     events = sorted(tables["outbox"], key=lambda e: e["sequence"])
     _ids(events, (tables.get("cluster") or {}).get("cluster_id"), result)
     answered = [e for e in events if e["aggregatetype"] in ("order", "eligibility")]
-    _chains(answered, case.final.get("orders") or {}, result)
+    _chains(answered, case.final.get("orders") or {}, _first_versions(answered, case.history.calls), result)
     _causes(case, answered, result)
     totals.check_events(answered, case.final, result)
     effects, _, doubtful = case.gathered()
@@ -127,7 +128,21 @@ def _ids(events, cluster_id, result):
         before, index = e["sequence"], e["log_index"]
 
 
-def _chains(events, orders, result):
+def _first_versions(events, calls):
+    """{replacement: its first version} from data format 7 on: that of the unpaid order before its cancellation, or the next one
+    if the extras differ."""
+    continued = {c.get("order") for c in calls if c.op == "exchange" and c.get("format", 5) >= 7}
+    unpaid, versions = {}, {}
+    for e in events:
+        p = e["payload"]
+        if e["type"] == "order.placed" and (old := unpaid.get(p.get("replaces"))):
+            versions[e["aggregateid"]] = old["version"] + (p.get("extras") != old.get("extras"))
+        if e["type"] in ("order.placed", "order.updated") and e["aggregateid"] in continued:
+            unpaid[e["aggregateid"]] = p
+    return versions
+
+
+def _chains(events, orders, first_versions, result):
     last = {}
     for e in events:
         name, kind, p = e["aggregateid"], e["type"], e["payload"]
@@ -136,7 +151,7 @@ def _chains(events, orders, result):
             continue
         if p.get("order") != name:
             result.wrong(f"event {e['sequence']} of order {name} names order {p.get('order')}")
-        before, version = last.get(name, (None, 0))
+        before, version = last.get(name, (None, first_versions.get(name, 1) - 1))
         if kind == "payment.rejected":  # changes nothing
             if p["version"] != version:
                 result.wrong(f"event {e['sequence']}: {name} at version {p['version']}, it was {version}")

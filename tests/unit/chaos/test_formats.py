@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+"""The checkers expect of an exchange exactly what its data format does."""
+import pathlib
+import sys
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE), str(HERE.parents[2] / "tools/chaos"), str(HERE.parents[2] / "tools/local")]
+
+from check.model_shop import Shop  # noqa: E402
+from test_shop import Run  # noqa: E402
+
+PRICES = {"ticket": 800, "pass": 800, "cup": 400, "saucer": 400, "pair": 800, "kit": 800}
+PARTS = {"pair": [["cup", 2]], "kit": [["cup", 1], ["saucer", 1]]}
+DELIVERY, VOUCHER = ["Delivery", 300], ["Voucher", -100]
+
+
+class Purchase:
+    """One order in the model."""
+
+    def __init__(self, data_format, lines, extras=()):
+        self.model, self.data_format = Shop(), data_format
+        for sku in PRICES.keys() - PARTS.keys():
+            self.call("sku_put", sku=sku)
+            self.call("adjust", sku=sku, delta=9)
+        for sku, parts in PARTS.items():
+            self.call("sku_put", sku=sku, parts=parts)
+        offers = [{"sku": sku, "unit_price": price} for sku, price in PRICES.items()]
+        self.call("sale_put", sale="shop", definition={"currency": "EUR", "opens_at": "2020", "closes_at": "2120", "offers": offers})
+        self.order = self.call("place", sale="shop", user="ann", lines=list(lines.items()))["order"]
+        self.amount = self.call("extras", order=self.order, extras=extras)["amount"]
+
+    def call(self, op, **fields):
+        said = {"order": f"order-{len(self.model.orders)}"}
+        (answer, changes), = self.model.outcomes({"op": op, "format": self.data_format, **fields}, 1, 0, 0, said)
+        self.model.apply(changes)
+        return answer
+
+    def pay(self, charged_back=0):
+        self.call("pay", order=self.order, amount=self.amount, currency="EUR")
+        self.call("dispute", order=self.order, payment="p", total=charged_back, as_of=1)
+        return self
+
+    def exchange(self, lines, **who):
+        """Returns the difference of a refusal, or the code."""
+        answer = self.call("exchange", order=self.order, lines=list(lines.items()), waive=False, restock=True, **who)
+        self.order = answer.get("order", self.order)
+        return answer.get("difference", answer["code"])
+
+    def version(self):
+        return self.model.read({"op": "read_order", "order": self.order})["version"]
+
+
+class Money(unittest.TestCase):
+    def expect(self, expected, old, new, extras=(), charged_back=0):
+        """Format 6 allows each of these exchanges, and format 7 allows it to staff."""
+        def exchange(data_format, **who):
+            return Purchase(data_format, old, extras).pay(charged_back).exchange(new, **who)
+        self.assertEqual([expected, "OK", "OK"], [exchange(7, buyer="ann"), exchange(6, buyer="ann"), exchange(7)])
+
+    def test_the_full_price_buys_more_units(self):
+        self.expect("OK", {"ticket": 1}, {"cup": 2})
+
+    def test_a_discount_buys_neither_more_units_nor_a_larger_pack(self):
+        self.expect(100, {"ticket": 1}, {"cup": 2}, [DELIVERY, VOUCHER])
+        self.expect(100, {"ticket": 1}, {"pair": 1}, [VOUCHER])
+
+    def test_a_discount_moves_to_as_many_units(self):
+        self.expect("OK", {"ticket": 1}, {"pass": 1}, [VOUCHER])
+        self.expect("OK", {"ticket": 1}, {"kit": 1}, [VOUCHER])
+        self.expect("OK", {"pair": 1}, {"cup": 2}, [VOUCHER])
+
+    def test_returned_money_counts_against_the_charges_first(self):
+        self.expect("OK", {"ticket": 1}, {"cup": 2}, [DELIVERY], charged_back=300)
+        self.expect(1, {"ticket": 1}, {"cup": 2}, [DELIVERY], charged_back=301)
+
+    def test_an_order_line_that_stays_keeps_its_money(self):
+        self.expect(200, {"ticket": 1, "pass": 1}, {"cup": 2, "pass": 1}, charged_back=200)
+        self.expect(800, {"ticket": 1, "pass": 1}, {"cup": 2, "pass": 1}, charged_back=1000)
+
+    def test_the_money_is_that_of_the_first_order(self):
+        purchase = Purchase(7, {"ticket": 1}, [VOUCHER]).pay()
+        self.assertEqual(["OK", 100], [purchase.exchange(lines, buyer="ann") for lines in ({"pass": 1}, {"cup": 2})])
+
+
+class Versions(unittest.TestCase):
+    def test_a_replacement_continues_the_version(self):
+        """The second replacement has another price, so it loses the voucher."""
+        for data_format, versions in ((6, (1, 1, 1)), (7, (2, 3, 3))):
+            purchase = Purchase(data_format, {"ticket": 1}, [DELIVERY, VOUCHER])
+            for sku, version in zip(("pass", "cup", "ticket"), versions, strict=True):
+                self.assertEqual(("OK", version), (purchase.exchange({sku: 1}), purchase.version()))
+
+    def test_the_exchange_of_a_paid_order_begins_at_one(self):
+        purchase = Purchase(7, {"ticket": 1}).pay()
+        self.assertEqual(("OK", 1), (purchase.exchange({"pass": 1}), purchase.version()))
+
+    def test_each_format_rejects_the_versions_of_the_other(self):
+        for data_format, continues in ((6, False), (6, True), (7, False), (7, True)):
+            run = Run()
+            for call, _ in run.find("exchange", state="pending_payment"):
+                call["format"] = data_format
+            if continues:
+                continue_versions(run)
+            for checker in ("outbox", "witness"):
+                with self.subTest(data_format=data_format, continues=continues, checker=checker):
+                    problems = run.result(checker).problems
+                    if continues == (data_format == 7):
+                        self.assertEqual([], problems)
+                    else:
+                        self.assertIn("version", "\n".join(problems))
+
+
+def continue_versions(run):
+    """Gives the replacements of a run in an older format the versions of format 7."""
+    orders, offsets = run.final["orders"], {}
+    for event in sorted(run.sql["outbox"], key=lambda e: e["sequence"]):
+        number, payload = event["aggregateid"], event["payload"]
+        if event["type"] == "order.placed" and "replaces" in payload:
+            cancelled = orders[payload["replaces"]]
+            offsets[number] = cancelled["version"] - (2 if payload.get("extras") == cancelled.get("extras") else 1)
+            orders[number]["version"] += offsets[number]
+        if event["aggregatetype"] == "order":
+            payload["version"] += offsets.get(number, 0)
+    for call, answer in run.find("read_order", code="OK"):
+        answer["version"] += offsets.get(call["order"], 0)
+    run.final["deliveries"] = None
+
+
+if __name__ == "__main__":
+    unittest.main()
