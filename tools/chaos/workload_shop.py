@@ -202,6 +202,11 @@ class Clerk:
         lines = [[SAME_PRICE.get(sku, sku), quantity] for sku, quantity in order.lines]
         if self.chance.random() < 0.3:
             lines = self.lines()
+        elif "adult" in dict(order.lines) and self.chance.random() < 0.7:
+            # From data format 7 on, a voucher or a chargeback prevents an exchange for more units of the same total price.
+            units = collections.Counter(dict(order.lines))
+            units.update(adult=-1, child=1, cup=1)
+            lines = [[sku, quantity] for sku, quantity in units.items() if quantity > 0]
         return "exchange", {"order": order.id, "buyer": order.user, "lines": lines, "waive": False, "restock": True,
                             "format": self.shop.data_format}
 
