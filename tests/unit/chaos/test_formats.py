@@ -26,7 +26,8 @@ class Purchase:
         for sku, parts in PARTS.items():
             self.call("sku_put", sku=sku, parts=parts)
         offers = [{"sku": sku, "unit_price": price} for sku, price in PRICES.items()]
-        self.call("sale_put", sale="shop", definition={"currency": "EUR", "opens_at": "2020", "closes_at": "2120", "offers": offers})
+        self.call("sale_put", sale="shop", definition={"currency": "EUR", "opens_at": "2020", "closes_at": "2120",
+                                                       "offers": offers})
         self.order = self.call("place", sale="shop", user="ann", lines=list(lines.items()))["order"]
         self.amount = self.call("extras", order=self.order, extras=extras)["amount"]
 
