@@ -33,10 +33,10 @@ async function choose(name, held, sale, prices, sum) {
 function aboutMoney(order, difference, sum) {
     if (order.status !== "paid") {
         return "The payment deadline stays." + (difference ? ` The articles cost ${sum(Math.abs(difference))} ${difference > 0 ? "more" : "less"}.` : "")
-            + (difference && order.extras?.length ? " Its extras, such as delivery and discounts, are removed." : "")
+            + (difference && order.extras?.some(extra => extra.amount < 0) ? " Its discounts are removed." : "")
     }
     return difference > 0 ? `The new articles cost ${sum(difference)} more. The buyer does not pay for that.`
-        : difference < 0 ? `The new articles cost ${sum(-difference)} less. The buyer gets that amount back, less its share of any discount. ${refundAdvice().before}`
+        : difference < 0 ? `The new articles cost ${sum(-difference)} less. The buyer gets at most that amount back, less its share of any discount. ${refundAdvice().before}`
         : "No money changes hands."
 }
 
