@@ -58,9 +58,10 @@ class Chores:
 
     def fill_audit_log(self) -> None:
         """The node's copy is a ring that would take most of the year to wrap, and would look like a leak until then."""
-        answers = self.callers.send([("PUT", "/v1/denylist/nobody", {}, "admin")] * AUDIT_ENTRIES)
-        assert all(answer.status < 300 for answer in answers), answers[-1].body
-        self.host.ctl("denylist", "remove", "nobody", "--yes")
+        paths = [f"/v1/denylist/nobody-{number}" for number in range(512)]
+        for _ in range(AUDIT_ENTRIES // (2 * len(paths))):
+            self.callers.send([("PUT", path, {}, "admin") for path in paths])
+            self.callers.send([("DELETE", path, None, "admin") for path in paths])
         assert self.host.ctl_json("audit-log", "--limit", 1)[0]["id"] > AUDIT_ENTRIES
 
     def replace_credential(self) -> None:
