@@ -268,7 +268,7 @@ export function viewOf(state, d, words, f) {
     const [head, lead, main = "", more = ""] = (words.states[look] ?? words.states[state] ?? words.states.asking).map((text, i) => f.fill(text || i ? text : headOf(d, words, f), terms))
     const waits = ["line", "listed", "not_drawn"].includes(look), hopeless = waits && d.entry.units_left === 0
     const buys = ["open", "lost_part"].includes(look) && d.choice.what
-    const hasChance = d.entry?.outlook === "unlikely" && !d.entry.people_ahead && d.entry.quantity <= d.entry.units_left /* it is next */
+    const hasChance = d.entry?.outlook === "unlikely" && !d.entry.people_ahead && d.entry.quantity <= (d.entry.units_left ?? Infinity) /* it is next */
     const outlook = d.entry?.can_be_passed ? "passed" : hasChance ? "possible" : d.entry?.outlook
     return {
         head: hopeless && look !== "not_drawn" && !d.others ? words.states.gone[0] : head,
