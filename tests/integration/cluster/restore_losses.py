@@ -236,6 +236,7 @@ class Losses(unittest.TestCase):
         self.restore()
         losses = self.adopt()["losses"]
         self.assertEqual(state()[0], ["paid"] * 4 + ["expired"])
+        self.assertEqual(sum("before any refund" in str(row) for row in losses), 1, losses)
         self.run_listed(losses)
         for order in late.values():  # as the runbook says
             self.cluster.ctl("order", "pay", order, "--idempotency-key", f"pay-{order}", status=None)

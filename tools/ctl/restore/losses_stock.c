@@ -1,8 +1,8 @@
 /* The losses of stock. See losses.h.
  *
  * Lost stock changes, restocked refunds and the units of lost orders are added up for each SKU, because a lost order may have taken units of
- * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed: adding units is never urgent,
- * and PostgreSQL may lack the last orders that took them. The units of lost orders also get a ledger entry of their own,
+ * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed,
+ * because PostgreSQL may lack the last orders that took them. The units of lost orders also get a ledger entry of their own,
  * for later stock counts: proto/record/held_back.h.
  *
  * Failure modes: a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are then paused, and
@@ -133,6 +133,10 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
             losses_add(l, "stock", id, LOSS_MANUAL,
                        "%s%" PRId64 " delivered or restocked units are left after lost orders",
                        is_new ? "the SKU is new; " : "", sum > 0 ? sum : 0);
+        if (response != NULL && response->skus->items[0]->missing > 0) {
+            losses_describe(row, "; add them before any refund or exchange of this SKU, which "
+                                 "would cancel its missing units");
+        }
         if (is_new) {
             losses_add_command(row, "command", "sku put -- %s", shell_word(id));
         }
