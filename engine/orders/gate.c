@@ -274,14 +274,28 @@ static int64_t markup_of(const struct engine *e, uint32_t sale, const struct ord
     return markup;
 }
 
+/* Whether a sale requires a claim in its users' tokens that the buyer's own sale does not. */
+static bool has_other_claims(const struct engine *e, uint32_t sale, uint32_t own_sale)
+{
+    const struct command_claims asked = sale_claims_read(sale_claims_at(e, sale));
+    const struct command_claims shown = sale_claims_read(sale_claims_at(e, own_sale));
+    for (uint32_t i = 0; i < asked.count; i++) {
+        bool is_shown = false;
+        for (uint32_t k = 0; k < shown.count; k++) {
+            is_shown = is_shown || str_equal(asked.items[i].name, shown.items[k].name);
+        }
+        if (!is_shown) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether the user could order what the request takes of a part in this open sale, and for no more money. */
 static bool sells_the_same(const struct engine *e, uint32_t sale, const struct order_request *q,
                            uint32_t part)
 {
-    bool has_other_claims = sale_at(e, sale)->claims_version != 0 &&
-                            memcmp(sale_claims_at(e, sale), sale_claims_at(e, q->sale),
-                                   sizeof(struct sale_claims)) != 0;
-    if (has_other_claims || is_denied(e, q) ||
+    if (has_other_claims(e, sale, q->sale) || is_denied(e, q) ||
         memcmp(sale_at(e, sale)->currency, order_at(e, q->rest_of)->currency, CURRENCY_SIZE) != 0) {
         return false;
     }

@@ -31,13 +31,50 @@ static bool is_running(const struct engine *e, const struct sale *s)
     return s->closed == 0 && e->root->time_ms >= s->opens_ms && e->root->time_ms < s->closes_ms;
 }
 
-static void note_withdrawal(struct engine *e, uint32_t sale, uint32_t sku)
+/* The functions first_... return a position in the list of a part's additions, or ADDITIONS_MAX if there is no such addition. */
+static uint32_t first_after(const struct engine *e, uint32_t part, uint64_t place, int64_t time_ms)
 {
-    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
-        uint32_t part = sku_part(e, sku, i).sku;
-        if (!sale_offers_part(e, sale, part)) {
-            sku_additions_edit(e, part)->withdrawn_place = command_place(e);
-        }
+    const struct addition *additions = sku_additions_at(e, part)->items;
+    uint32_t i = 0;
+    while (i < ADDITIONS_MAX && (additions[i].place <= place || additions[i].time_ms < time_ms)) {
+        i++;
+    }
+    return i;
+}
+
+static uint32_t first_since_withdrawal(const struct engine *e, uint32_t part)
+{
+    return first_after(e, part, sku_additions_at(e, part)->withdrawn_place, 0);
+}
+
+/* s: the present or the former record of the sale. */
+static uint32_t first_since_closing(const struct engine *e, uint32_t sale, const struct sale *s,
+                                    uint32_t part)
+{
+    if (is_running(e, s)) {
+        return ADDITIONS_MAX;
+    }
+    const struct sale_course *course = sale_course_at(e, sale);
+    return first_after(e, part, course->stopped_place,
+                       has_run_out(e, s) ? s->closes_ms : course->stopped_ms);
+}
+
+static uint32_t first_since_stop(const struct engine *e, uint32_t sale, uint32_t part)
+{
+    uint32_t first = first_since_closing(e, sale, sale_at(e, sale), part);
+    return sale_offers_part(e, sale, part)
+               ? first
+               : (uint32_t)smaller(first, first_since_withdrawal(e, part));
+}
+
+/* If the sale had closed before, the withdrawal dates from then. */
+static void note_withdrawal(struct engine *e, uint32_t sale, const struct sale *old, uint32_t part)
+{
+    struct sku_additions *additions = sku_additions_edit(e, part);
+    uint32_t first = first_since_closing(e, sale, old, part);
+    uint64_t place = first < ADDITIONS_MAX ? additions->items[first].place - 1 : command_place(e);
+    if (place > additions->withdrawn_place) {
+        additions->withdrawn_place = place;
     }
 }
 
@@ -47,37 +84,19 @@ void leftover_note_terms(struct engine *e, uint32_t sale, const struct sale *old
     if (!rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK) || s->orders_placed == 0) {
         return;
     }
-    for (uint32_t i = 0; i < old->offers_count; i++) {
-        note_withdrawal(e, sale, old->offer_skus[i]);
+    for (const uint32_t *sku = old->offer_skus; sku < old->offer_skus + old->offers_count; sku++) {
+        for (uint32_t i = 0; i < sku_parts_count(e, *sku); i++) {
+            uint32_t part = sku_part(e, *sku, i).sku;
+            if (!sale_offers_part(e, sale, part)) {
+                note_withdrawal(e, sale, old, part);
+            }
+        }
     }
     if (has_run_out(e, old)) {
         sale_course_edit(e, sale)->stopped_ms = old->closes_ms;
     } else if (is_running(e, old) && !is_running(e, s)) {
         sale_course_edit(e, sale)->stopped_place = command_place(e);
     }
-}
-
-/* The position of the first addition since a sale stopped selling the part; ADDITIONS_MAX: there is none. */
-static uint32_t first_since_stop(const struct engine *e, uint32_t sale, uint32_t part)
-{
-    const struct sale *s = sale_at(e, sale);
-    const struct sku_additions *additions = sku_additions_at(e, part);
-    uint64_t place = 0;
-    int64_t time_ms = 0;
-    if (!sale_offers_part(e, sale, part)) {
-        place = additions->withdrawn_place;
-    } else if (is_running(e, s)) {
-        return ADDITIONS_MAX;
-    } else {
-        place = sale_course_at(e, sale)->stopped_place;
-        time_ms = has_run_out(e, s) ? s->closes_ms : sale_course_at(e, sale)->stopped_ms;
-    }
-    uint32_t i = 0;
-    while (i < ADDITIONS_MAX &&
-           (additions->items[i].place <= place || additions->items[i].time_ms < time_ms)) {
-        i++;
-    }
-    return i;
 }
 
 int64_t leftover_units(const struct engine *e, uint32_t sale, uint32_t part)
@@ -97,7 +116,9 @@ static void merge_two(const struct engine *e, uint32_t part,
 {
     bool follows_stop[ADDITIONS_MAX + 1] = {false};
     for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        follows_stop[first_since_stop(e, sale, part)] = true;
+        uint32_t first = sale_offers_part(e, sale, part) ? first_since_stop(e, sale, part)
+                                                         : first_since_withdrawal(e, part);
+        follows_stop[first] = true;
     }
     uint32_t second = ADDITIONS_MAX - 1;
     while (second > 1 && follows_stop[second]) {

@@ -174,8 +174,17 @@ static enum terms terms_of_open_sale(const struct fairness *f, const struct sale
     struct denial_view denial;
     struct sale_view own;
     CHECK(engine_get_sale(f->engine, name_str(&order->sale), &own));
-    if ((sale->claims.count > 0 && !command_claims_equal(&sale->claims, &own.claims)) ||
-        strcmp(sale->currency, order->currency) != 0 ||
+    for (uint32_t i = 0; i < sale->claims.count; i++) {
+        uint32_t k = 0;
+        while (k < own.claims.count &&
+               !str_equal(own.claims.items[k].name, sale->claims.items[i].name)) {
+            k++;
+        }
+        if (k == own.claims.count) {
+            return OTHER_TERMS;
+        }
+    }
+    if (strcmp(sale->currency, order->currency) != 0 ||
         (sale->units_per_user_max != 0 && line->units > sale->units_per_user_max) ||
         (engine_get_denial(f->engine, name_str(&order->user), &denial) && denial.denied)) {
         return OTHER_TERMS;

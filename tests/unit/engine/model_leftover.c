@@ -20,8 +20,8 @@ static bool came_after_closing(const struct model *m, int sale, int part,
                                const struct model_addition *a)
 {
     const struct model_sale *s = &m->sales[sale];
-    if (allowance_in(m, sale, part) < 0) {
-        return a->number > m->skus[part].additions_at_withdrawal;
+    if (allowance_in(m, sale, part) < 0 && a->number > m->skus[part].additions_at_withdrawal) {
+        return true;
     }
     if (!s->closed && m->time >= s->now.closes_ms) {
         return a->time >= s->now.closes_ms;
@@ -41,8 +41,15 @@ void model_note_stop(struct model *m, int sale, const struct command_sale *next)
         for (int i = 0; i < next->offers_count; i++) {
             goes = goes && m->skus[model_find_sku(m, next->offers[i].sku)].takes[part] == 0;
         }
-        if (goes) {
-            m->skus[part].additions_at_withdrawal = m->additions;
+        struct model_sku *sku = &m->skus[part];
+        uint64_t before = m->additions;
+        for (int i = sku->additions_count - 1; goes && i >= 0; i--) {
+            if (came_after_closing(m, sale, part, &sku->additions[i])) {
+                before = sku->additions[i].number - 1;
+            }
+        }
+        if (goes && before > sku->additions_at_withdrawal) {
+            sku->additions_at_withdrawal = before;
         }
     }
     if (s->closed || m->time < s->now.opens_ms) {
@@ -68,6 +75,11 @@ void model_note_addition(struct model *m, int part)
         for (int i = 1; i + 1 < MODEL_ADDITIONS; i++) {
             bool separated = false;
             for (int sale = 0; sale < m->sales_count; sale++) {
+                if (allowance_in(m, sale, part) < 0) {
+                    separated = separated || (all[i].number <= s->additions_at_withdrawal &&
+                                              all[i + 1].number > s->additions_at_withdrawal);
+                    continue;
+                }
                 separated = separated || came_after_closing(m, sale, part, &all[i]) !=
                                              came_after_closing(m, sale, part, &all[i + 1]);
             }
@@ -147,8 +159,15 @@ static enum claim claim_of(const struct model *m, int sale, int part, const stru
             return OTHER_TERMS;
         }
     }
-    if (d->claims.count > 0 && !command_claims_equal(&d->claims, &m->sales[o->sale].now.claims)) {
-        return OTHER_TERMS;
+    const struct command_claims own = m->sales[o->sale].now.claims;
+    for (uint32_t i = 0; i < d->claims.count; i++) {
+        uint32_t k = 0;
+        while (k < own.count && !str_equal(own.items[k].name, d->claims.items[i].name)) {
+            k++;
+        }
+        if (k == own.count) {
+            return OTHER_TERMS;
+        }
     }
     bool is_same = strcmp(d->currency, o->currency) == 0 && !model_user_denied(m, o->user) &&
                    markup(m, sale, o) <= markup(m, sale, replaced);
