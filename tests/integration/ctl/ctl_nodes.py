@@ -13,10 +13,18 @@ from clusters.signals import frozen
 from ctl_case import BASE, BUILD, CLI, CLUSTER, Case, main, start, stock, write
 from demo_options import SHARDS
 from holdfastctl import FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE
+from processes import wait
 from skips import skip_part
 
 
 class Nodes(Case):
+    def setUp(self):
+        self.wait_for_postgres()
+
+    def wait_for_postgres(self):
+        """A new leader has yet to connect, and status reports that."""
+        wait("the leader's connection to PostgreSQL", lambda: CLUSTER.ctl_succeeds("status"))
+
     def frozen_followers(self):
         leader = CLUSTER.leader()
         return frozen(*(CLUSTER.pid(f"node-{i}") for i in (1, 2, 3) if i != leader))
@@ -53,6 +61,7 @@ class Nodes(Case):
         self.expect(USAGE, "node", "drain", leader)
         self.expect(OK, "node", "drain", leader, "--confirm", leader)
         self.assertNotEqual(CLUSTER.leader(), leader)
+        self.wait_for_postgres()
         for look in (["status"], ["endpoint", "status"], ["endpoint", "health"]):
             self.expect(OK, *look, says=f"node {leader} is drained")
         self.assertEqual([n["id"] for n in CLUSTER.ctl_json("endpoint", "status") if n["draining"]], [leader])
