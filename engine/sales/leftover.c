@@ -8,8 +8,8 @@
  * last additions. The leftover is the smallest of these figures since the closing, so other sales use up the added units first.
  * When an order of a closed sale releases or takes units, the figures since that closing change as if it had done so then.
  *
- * When the list is full, two additions between which no sale of the part has closed become one, which changes no leftover. If
- * there are none, the two oldest do, and a sale that closed between them is then limited only by the later ones. */
+ * When the list is full, two additions become one if neither the last withdrawal nor the closing of a sale that still offers the
+ * part lies between them. Failing that, the two oldest do. A sale that closed between them is then limited by later ones only. */
 #include "engine/sales/leftover.h"
 
 #include "engine/sales/parts.h"
