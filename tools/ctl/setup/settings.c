@@ -103,8 +103,8 @@ bool files_read_backup_variable(const struct setup *s, const char *name, char *v
 void files_append_edits(const struct setup *s, const char *file, struct text *names)
 {
     /* These differ between hosts or releases, or a bundle takes them from the file. */
-    static const char ignored[] =
-        " cluster-id data-dir drain-delay idempotency-max member nodes postgres-url workers ";
+    static const char ignored[] = " checkpoint-size cluster-id data-dir drain-delay "
+                                  "idempotency-max member nodes postgres-url workers ";
     json_t *expected = generate_options(s, file), *actual = read_options(s, file), *value;
     const char *name;
     json_object_foreach(actual, name, value)
