@@ -261,6 +261,14 @@ function headOf(d, words, f) {
 /* Whether there is one to order. */
 const sells = d => saleState(d) === "open" && !(d.offer?.available <= 0)
 
+/* The next in line has a chance as long as enough units are unpaid, which the page cannot know if the shop hides the stock. */
+function outlookOf({ outlook, can_be_passed, people_ahead, quantity, units_left }) {
+    if (can_be_passed) return "passed"
+    if (outlook !== "unlikely" || people_ahead) return outlook
+    if (!units_left) return "none"
+    return quantity <= units_left ? "possible" : outlook
+}
+
 /* {head, lead, main, more, steps: [[text, place]], figure, facts: [[name, value]], off, busy, loud} */
 export function viewOf(state, d, words, f) {
     const look = lookOf(state, d), [step, figure, facts = "", mood] = VIEWS[look], terms = d.sale ? termsOf(d, words, f) : {}
@@ -268,8 +276,7 @@ export function viewOf(state, d, words, f) {
     const [head, lead, main = "", more = ""] = (words.states[look] ?? words.states[state] ?? words.states.asking).map((text, i) => f.fill(text || i ? text : headOf(d, words, f), terms))
     const waits = ["line", "listed", "not_drawn"].includes(look), hopeless = waits && d.entry.units_left === 0
     const buys = ["open", "lost_part"].includes(look) && d.choice.what
-    const hasChance = d.entry?.outlook === "unlikely" && !d.entry.people_ahead && d.entry.quantity <= (d.entry.units_left ?? Infinity) /* it is next */
-    const outlook = d.entry?.can_be_passed ? "passed" : hasChance ? "possible" : d.entry?.outlook
+    const outlook = d.entry && outlookOf(d.entry)
     return {
         head: hopeless && look !== "not_drawn" && !d.others ? words.states.gone[0] : head,
         more: state === "paid" && !(sells(d) && d.sale.allocation !== "draw" && mayBuyMore(d)) ? "" : more,

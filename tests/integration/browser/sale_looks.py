@@ -62,7 +62,7 @@ TRUTHS = (
     ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "quantity": 2, "units_left": 2}},
      "You are in line", "may be one"),
     ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "quantity": 1, "units_left": None}},
-     "You are in line", "may be one"),
+     "You are in line", "If one is returned"),
     ("line", {"entry": {"wait_ms": {"from": 900000, "to": 14400000}}}, "You are in line", "15 minutes–4 hours"),
     ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", opening_day),
     ("soon", {"sale": {**DRAW, "opens_at": -1}, "entry": None, "until": "2000-01-01T00:00:00Z"}, "Entries are closed",
