@@ -175,10 +175,10 @@ def check_exchanges(driver, c):
 
 
 def check_paid_orders(driver, c):
-    """Two orders were paid, and one of them exchanged twice. A sale that shows the third order's unit as sold is up to date."""
+    """Two orders were paid, and one of them exchanged twice."""
     c.ctl("order", "pay", c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme")["id"])
     eventually(driver, lambda: "6 left" in text_of(driver, ".sale .parts"), "the third order is not shown")
-    assert text_of(driver, ".sale dd") == "3"
+    eventually(driver, lambda: text_of(driver, ".sale dd") == "3", "its payment is not counted")
 
 
 def check_payment_under_way(driver, c):
