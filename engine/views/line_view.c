@@ -123,6 +123,7 @@ static void view_entry(const struct engine *e, uint32_t member, struct entry_vie
     if (!out->ranked) {
         return;
     }
+    out->rank = x->rank;
     uint64_t fillable = 0;
     for (uint32_t i = 0; i < sku_parts_count(e, x->sku); i++) {
         fillable = larger(fillable, view_competitors(e, member, sku_part(e, x->sku, i), out));

@@ -13,6 +13,7 @@
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
+#include "engine/state/waiting.h"
 #include "engine/turns/turns.h"
 #include "engine/views.h"
 #include "proto/record/order_id.h"
@@ -53,6 +54,24 @@ static int64_t units_kept(const struct engine *e, uint32_t sku, int64_t free)
     return free - left;
 }
 
+/* After the first head, each remaining place is kept for one small quantity, so that large requests cannot use them up. */
+static void view_line_heads(const struct engine *e, struct rank_key queue, struct offer_view *out)
+{
+    uint32_t units_max = UINT32_MAX;
+    for (uint32_t member; (member = waiting_first(e, queue, units_max)) != 0;) {
+        const struct line_entry *x = line_entry_at(e, member);
+        out->line_heads[out->line_heads_count++] = (struct line_head_view){x->rank, x->quantity};
+        units_max = (x->quantity < LINE_HEADS_MAX ? x->quantity : LINE_HEADS_MAX) - 1;
+    }
+}
+
+/* The ranks of a draw are public, so its heads would reveal how many units have been given out. */
+static bool shows_line_heads(const struct sale_view *s)
+{
+    return s->waiting > 0 &&
+           (s->allocation != ALLOCATION_DRAW || (s->draw_stage == DRAW_DONE && !s->figures_hidden));
+}
+
 static void view_offers(const struct engine *e, uint32_t slot, struct sale_view *out)
 {
     const struct sale *s = sale_at(e, slot);
@@ -78,6 +97,9 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
             .sold_out = free <= kept,
             .has_parts = k->parts_count > 0,
         };
+        if (shows_line_heads(out)) {
+            view_line_heads(e, waiting_queue(s->offer_skus[i], slot), &out->offers[i]);
+        }
         out->sold_out = out->sold_out && out->offers[i].sold_out;
     }
 }

@@ -40,7 +40,7 @@ enum record_how {
     SHOW_PLAIN = 0,    /* a number, a text, yes or no */
     SHOW_TIME = 1,     /* ms */
     SHOW_ORDER = 2,    /* id of an order */
-    SHOW_ENTRY = 3,    /* id of an entry of the line */
+    SHOW_ENTRY = 3,    /* id or rank of an entry of the line */
     SHOW_NAME = 4,     /* an enum: `name` has its words */
     SHOW_JSON = 5,     /* a text that is JSON already */
     SHOW_CURRENCY = 6, /* with its decimals, if ISO 4217 knows it */

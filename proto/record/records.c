@@ -38,6 +38,14 @@ ROWS(record_sku, holdfast__sku__descriptor, sku);
 
 /* ---- sales ---- */
 
+#define LINE_HEAD(member, how)                                                                     \
+    RECORD_FIELD(struct line_head_view, Holdfast__LineHead, #member, member, how)
+static const struct record_field line_head[] = {
+    {LINE_HEAD(rank, SHOW_ENTRY)},
+    {LINE_HEAD(quantity, SHOW_PLAIN)},
+};
+static ROWS(record_line_head, holdfast__line_head__descriptor, line_head);
+
 #define OFFER(json, member, how) RECORD_FIELD(struct offer_view, Holdfast__Offer, json, member, how)
 static const struct record_field offer[] = {
     {OFFER("sku", sku, SHOW_PLAIN)},
@@ -50,6 +58,9 @@ static const struct record_field offer[] = {
     {OFFER("sold", sold, SHOW_FIGURE)},
     {OFFER("sold_out", sold_out, SHOW_FILLED)},
     {OFFER("has_parts", has_parts, SHOW_FILLED)},
+    {RECORD_FIELD_LIST(struct offer_view, Holdfast__Offer, "line_heads", line_heads,
+                       line_heads_count, line_heads, record_line_head),
+     .how = SHOW_FILLED},
     {OFFER(NULL, missing, SHOW_PLAIN)},
 };
 ROWS(record_offer, holdfast__offer__descriptor, offer);
@@ -122,10 +133,11 @@ static const struct record_field sale[] = {
     {SALE("changed_by", changed_by, SHOW_FILLED | SHOW_INTERNAL)},
     {SALE("eligibility_granted_by", granted_by, SHOW_NAME | SHOW_FILLED), .name = granted_by_name},
     SALE_LATER_OPTIONS(SALE_LATER)
+    /* derived */
+    {SALE("eligibility_exhausted", rights_exhausted, SHOW_FILLED)},
     /* for the gateway alone */
     {SALE(NULL, granted_by_now, SHOW_PLAIN)},
     {SALE(NULL, claims_version, SHOW_PLAIN)},
-    {SALE(NULL, rights_exhausted, SHOW_PLAIN)},
     {SALE(NULL, draw_stage, SHOW_PLAIN)},
     {SALE(NULL, cannot_reopen, SHOW_PLAIN)},
     {SALE(NULL, draw_entries, SHOW_PLAIN)},
@@ -237,6 +249,7 @@ static const struct record_field entry[] = {
     {ENTRY("quantity", quantity, SHOW_PLAIN)},
     {ENTRY("entered_at", entered_ms, SHOW_TIME)},
     {ENTRY("order_id", order, SHOW_ORDER | SHOW_FILLED)},
+    {ENTRY("rank", rank, SHOW_ENTRY | SHOW_FILLED)},
     /* these two are known if it is ranked */
     {ENTRY(NULL, ranked, SHOW_PLAIN)},
     {ENTRY(NULL, ahead_people, SHOW_PLAIN)},

@@ -20,6 +20,14 @@ struct sku_view {
     struct sku_parts parts; /* with parts, the figures are those that the scarcest part allows */
 };
 
+/* A waiting entry that wants fewer units than all entries before it. An entry never passes one that wants as many units or fewer.
+ * It is therefore not served while there is a head with at most its rank and at most its quantity. */
+struct line_head_view {
+    uint64_t rank;
+    uint32_t quantity;
+};
+#define LINE_HEADS_MAX 6
+
 struct offer_view {
     struct str sku, title; /* title: of the SKU */
     int64_t unit_price;
@@ -28,6 +36,8 @@ struct offer_view {
     int64_t missing;                   /* so many that come back go to the orders that lack them */
     bool sold_out;
     bool has_parts; /* the figures follow from the parts, which other offers may share */
+    uint8_t line_heads_count;
+    struct line_head_view line_heads[LINE_HEADS_MAX];
 };
 
 struct sale_view {
@@ -72,7 +82,7 @@ struct entry_view {
     int64_t entered_ms;
     /* Of a waiting one with a rank (in a draw: once it is ranked): who has a turn before. */
     bool ranked;
-    uint64_t ahead_people, ahead_units;
+    uint64_t rank, ahead_people, ahead_units;
     /* That smaller entries behind it want; an upper bound if there are many. */
     uint64_t smaller_units;
     uint64_t lacking_units;    /* that it would lack even with all available and unpaid units */

@@ -490,6 +490,14 @@ BUYERS = {
         The gateway chooses `next_ms` so that pages stay current without all polling at the same moment. It is minutes when the
         sale is far off and seconds while the sale runs, and it grows with the number of polling pages.
 
+        With `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve. Its `phase`
+        and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
+
+        - Immediately, if the entry has a `rank` and its offer's `line_heads` no longer show that it waits. If they do not show
+          that in this response, follow `next_ms`.
+        - `watch.delay_ms` after `watch.until`, or after a change of the sale's `version` or `eligibility_exhausted`.
+        - After the buyer has acted, when the page gets the focus, and every five minutes.
+
         A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
         [`?min_index=`](http-api.md#read-consistency). The figures in `sale` include the `order` in the same response and
         everything up to the response's `Holdfast-Log-Index`.

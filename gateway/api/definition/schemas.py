@@ -21,6 +21,7 @@ UNITS = field(INT, minimum=0, maximum=STOCK_MAX)
 DURATION_MS = field(INT, minimum=1, maximum=YEAR_MS)
 DECIMALS = field(INT, "decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none")
 ENTRY_ID = field(TEXT, "the ID of the entry in the waiting line or draw", pattern="^[0-9a-f]{16}$")
+RANK = {**ENTRY_ID, "description": "the sort key of a waiting entry; a lower one is served first"}
 
 # ---- stock ----
 
@@ -71,6 +72,9 @@ OFFER: Fields = {
     **{count: UNIT_COUNTS[count + "!"] for count in ("available", "reserved", "sold")},
     "sold_out": field(FLAG, "true if no unit is left, even when figures are hidden; absent otherwise"),
     "has_parts": field(FLAG, "true if the SKU has parts, which other offers may share: do not add up its figures"),
+    "line_heads": field(list_of("LineHead"),
+                        "how far the waiting line has been served; absent if nobody waits, in lists, on the administration "
+                        "listener, and in a draw that is not done or hides its figures"),
 }
 TOKEN_CLAIM: Fields = {
     "name!": field(TEXT, "the name of a top-level claim in the token's payload", minLength=1, maxLength=96),
@@ -105,6 +109,7 @@ SALE: Fields = {
     "currency_decimals": DECIMALS,
     "token_claims": field(list_of("TokenClaim"), CLAIMS_ABOUT),
     "eligibilities_granted": field(INT, "the number of eligible users"),
+    "eligibility_exhausted": field(FLAG, "true if the sale's limits allow no further eligibility; absent otherwise"),
     "orders_placed": field(INT, "all accepted orders, whatever their current status"),
     "orders_paid": field(INT, "orders paid on time or late; an order refunded later still counts"),
     "orders_expired": field(INT, "orders not paid on time; one that is paid late and accepted counts in orders_paid, too"),
@@ -313,6 +318,8 @@ SCHEMAS: dict[str, Schema] = {
     }),
 
     "Offer": record(OFFER),
+    "LineHead": record({"rank!": RANK, "quantity!": field(INT, "the number of units")},
+                       "No entry for this SKU with at least this rank and at least this quantity has been served."),
     "OfferPut": body({"sku!": "Id", **OFFER_SETTINGS}, answer=OFFER),
     "OneOfferPut": body({"sku": "Id", **OFFER_SETTINGS}, answer=OFFER),
     "OneOfferPatch": patch({"sku": "Id", **OFFER_SETTINGS}, OFFER),
@@ -626,6 +633,11 @@ SCHEMAS: dict[str, Schema] = {
         "claim_needed": field(TEXT,
                               "a [claim](../guides/token-claims.md) that the token needs for the next step, or null; absent "
                               "for API keys", type=["string", "null"]),
+        "watch": record({
+            "state!": field(TEXT, "the buyer's `state` while the sale is not paused"),
+            "until!": field(TIME, "when to ask again even if the sale has not changed"),
+            "delay_ms!": field(INT, "how long to wait after that time or a change, so that a crowd does not ask at once"),
+        }, "present if a page with a user token can poll the public sale instead"),
         "eligibility": field("Eligibility", "the buyer's eligibility, if there is one"),
         "order": field("Order", "the buyer's most relevant order, if there is one"),
         "paid_order_id": field(TEXT,
@@ -652,6 +664,7 @@ SCHEMAS: dict[str, Schema] = {
         "sku!": "Id",
         "quantity!": INT,
         "entered_at": field(TIME, "when the user entered"),
+        "rank": RANK,
         "people_ahead": field(INT, "entries with an earlier rank; absent before the draw"),
         "units_ahead": field(INT, "the units that those entries request"),
         "can_be_passed": field({"const": True}, "smaller requests behind this entry are served first if too few units are free"),

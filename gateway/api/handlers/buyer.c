@@ -83,6 +83,24 @@ static void write_rejection(struct json_writer *w, const struct rejections *r,
     }
 }
 
+/* Tells a waiting page that it can poll the public sale instead. It then assumes that sales have a waiting line. */
+static void write_watch(struct exchange *x, struct json_writer *w, const Holdfast__Buyer *b,
+                        struct buyer_status s, int64_t now_ms)
+{
+    struct gateway *g = x->gateway;
+    struct buyer_status watched;
+    if (client_format(g->client) < 2 || !buyer_can_watch(b, now_ms, &watched)) {
+        return;
+    }
+    int64_t claims_ms = claims_change_ms(x, b->sale, s, now_ms);
+    json_key(w, STR_LITERAL("watch"));
+    json_object_begin(w);
+    json_put(w, "state", text, str_from(buyer_state_name(watched.state)));
+    json_put(w, "until", time, claims_ms < watched.until_ms ? claims_ms : watched.until_ms);
+    json_put(w, "delay_ms", uint, pace_delay_ms(&g->pace, uv_now(g->http.loop), x->caller.name));
+    json_object_end(w);
+}
+
 /* b->sale is there. copy: of it; or NULL. */
 static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sale_in_copy *copy,
                    int64_t now_ms)
@@ -114,6 +132,7 @@ static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sa
         } else {
             json_ready(&w, STR_LITERAL("null"));
         }
+        write_watch(x, &w, b, s, now_ms);
     }
     write_parts(&w, b, public, now_ms);
     if (is_unpaid(b->order)) {

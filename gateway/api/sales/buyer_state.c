@@ -258,3 +258,41 @@ uint64_t buyer_interval_ms(const Holdfast__Sale *sale, struct buyer_status s, in
     /* Sales are moved: the nearer the time, the sooner a buyer hears of it. */
     return interval_ms < left_ms / 2 ? interval_ms : left_ms / 2;
 }
+
+/* ---- watching the public sale instead ---- */
+
+static void limit_until(struct buyer_status *s, int64_t change_ms, int64_t now_ms)
+{
+    if (change_ms > now_ms && change_ms < s->until_ms) {
+        s->until_ms = change_ms;
+    }
+}
+
+bool buyer_can_watch(const Holdfast__Buyer *b, int64_t now_ms, struct buyer_status *out)
+{
+    Holdfast__Sale sale = *b->sale;
+    Holdfast__Buyer resumed = *b;
+    resumed.sale = &sale;
+    if (sale.phase == SALE_PAUSED) {
+        sale.phase = now_ms < sale.opens_ms ? SALE_SCHEDULED : SALE_OPEN;
+    }
+    const struct buyer_status s = buyer_status_at(&resumed, now_ms);
+    bool has_order = b->order != NULL && b->order->status != ORDER_REFUNDED;
+    bool is_unranked =
+        s.state == BUYER_DRAW && sale.draw_stage == DRAW_DONE; /* the sale is newer */
+    bool is_changing =
+        sale.draw_stage == DRAW_RANKING || is_unranked || (s.until_ms != 0 && s.until_ms <= now_ms);
+    if (has_order || is_changing || s.state == BUYER_CLOSED) {
+        return false;
+    }
+    *out = status(s.state, sale.closes_ms);
+    bool is_only_opening = s.until_ms == sale.opens_ms && s.until_ms != sale.eligibility_opens_ms &&
+                           s.state != BUYER_ELIGIBILITY;
+    if (!is_only_opening || sale.allocation == ALLOCATION_DRAW) {
+        limit_until(out, s.until_ms, now_ms);
+    }
+    limit_until(out, b->denial != NULL ? b->denial->until_ms : 0, now_ms);
+    limit_until(out, has_right(b, now_ms) ? b->eligibility->use_by_ms : sale.open_to_all_ms,
+                now_ms);
+    return true;
+}

@@ -45,4 +45,8 @@ bool buyer_can_enter(const Holdfast__Buyer *b, struct buyer_status s, int64_t no
 /* In how many ms it is worth asking again. */
 uint64_t buyer_interval_ms(const Holdfast__Sale *sale, struct buyer_status s, int64_t now_ms);
 
+/* Whether the public sale shows everything that this buyer waits for. If so, *out is their status without a pause, until the
+ * time at which the page must ask again. The opening is such a time only in a draw. */
+bool buyer_can_watch(const Holdfast__Buyer *b, int64_t now_ms, struct buyer_status *out);
+
 #endif

@@ -2,6 +2,7 @@
 #include "gateway/api/sales/pace.h"
 
 #include <string.h>
+#include <xxhash.h>
 
 #define SOONEST_MS 500u
 
@@ -43,4 +44,24 @@ uint64_t pace_book_ms(struct pace *p, uint64_t now_ms, uint64_t wanted_ms)
         p->booked[second % PACE_SECONDS]++;
     }
     return second == first ? at_ms - now_ms : second * 1000 + prng_below(&p->prng, 1000) - now_ms;
+}
+
+uint64_t pace_delay_ms(struct pace *p, uint64_t now_ms, const char *user)
+{
+    uint64_t round = now_ms / PACE_ROUND_MS;
+    if (round != p->round) {
+        p->watchers_before = round == p->round + 1 ? p->watchers : 0;
+        p->watchers = 0;
+        p->round = round;
+        memset(p->counted, 0, sizeof p->counted);
+    }
+    uint64_t number = XXH3_64bits(user, strlen(user)) % PACE_WATCHERS_MAX;
+    uint8_t bit = (uint8_t)(1u << (number % 8));
+    if ((p->counted[number / 8] & bit) == 0) {
+        p->counted[number / 8] |= bit;
+        p->watchers++;
+    }
+    uint64_t crowd = p->watchers > p->watchers_before ? p->watchers : p->watchers_before;
+    uint64_t span_ms = crowd * 1000 / p->per_second;
+    return prng_below(&p->prng, span_ms < PACE_ROUND_MS ? span_ms + 1 : PACE_ROUND_MS);
 }

@@ -151,6 +151,24 @@ const char *claims_needed(const struct exchange *x, const Holdfast__Sale *s,
     return NULL;
 }
 
+int64_t claims_change_ms(const struct exchange *x, const Holdfast__Sale *s,
+                         struct buyer_status status, int64_t now_ms)
+{
+    int64_t use_ms = next_use_ms(status, now_ms);
+    int64_t first_ms = INT64_MAX;
+    for (size_t i = 0; use_ms != 0 && i < s->n_claims; i++) {
+        int64_t max_age_ms = (int64_t)s->claims[i]->max_age_ms;
+        int64_t change_ms = use_ms - max_age_ms / 2; /* nobody is asked earlier */
+        if (change_ms <= now_ms) {
+            change_ms = read_claim(x, str_from(s->claims[i]->name)) + max_age_ms;
+        }
+        if (max_age_ms != 0 && change_ms > now_ms && change_ms < first_ms) {
+            first_ms = change_ms;
+        }
+    }
+    return first_ms;
+}
+
 /* ---- commands ---- */
 
 static struct str sale_of(const struct command *c)

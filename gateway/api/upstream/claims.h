@@ -24,6 +24,9 @@ void claims_forget(struct gateway *g, struct str sale, uint64_t version);
  * none. Borrows from the sale. */
 const char *claims_needed(const struct exchange *x, const Holdfast__Sale *s,
                           struct buyer_status status, int64_t now_ms);
+/* When the result of claims_needed can change by time alone; INT64_MAX: never. */
+int64_t claims_change_ms(const struct exchange *x, const Holdfast__Sale *s,
+                         struct buyer_status status, int64_t now_ms);
 
 /* CLAIM_REQUIRED as a value within another answer. */
 struct lacking_claim;

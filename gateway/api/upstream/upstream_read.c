@@ -395,6 +395,7 @@ bool upstream_ask_sale(struct gateway *g, struct client_call *call, char *sale, 
     Holdfast__GetSale get = HOLDFAST__GET_SALE__INIT;
     Holdfast__Request request = upstream_request(HOLDFAST__REQUEST__BODY_GET_SALE, &get);
     get.id = sale;
+    get.with_line_heads = true;
     return client_call(g->client, call, &request, CLIENT_TARGET_ANY, uv_now(g->http.loop) + COPY_MS,
                        done) == CLIENT_OK;
 }
@@ -427,7 +428,7 @@ void upstream_get(struct exchange *x, Holdfast__Request__BodyCase what, unsigned
          *second = (char *)(uintptr_t)x->params[1].ptr;
 #define GET(name) PROTOBUF_C_MESSAGE_INIT(&holdfast__get_##name##__descriptor)
     Holdfast__GetSku sku = {GET(sku), first};
-    Holdfast__GetSale sale = {GET(sale), first};
+    Holdfast__GetSale sale = {GET(sale), first, x->http.listener->number == LISTENER_PUBLIC};
     Holdfast__GetOrder order = {GET(order), x->order_id};
     Holdfast__GetOrderMoney money = {GET(order_money), x->order_id};
     Holdfast__GetEligibility eligibility = {GET(eligibility), first, second};

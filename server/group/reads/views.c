@@ -207,6 +207,16 @@ static void *message_of(const struct record *r, const union view *v, struct aren
     return message;
 }
 
+static void *item_of(const struct answer *a, const struct record *r, union view *v)
+{
+    bool wants_heads = a->request->body_case == HOLDFAST__REQUEST__BODY_GET_SALE &&
+                       a->request->get_sale->with_line_heads;
+    for (uint32_t i = 0; r == &record_sale && !wants_heads && i < v->sale.offers_count; i++) {
+        v->sale.offers[i].line_heads_count = 0;
+    }
+    return message_of(r, v, a->arena);
+}
+
 void views_put_list(Holdfast__Response *response, Holdfast__Response__BodyCase body, void **items,
                     size_t count, struct arena *arena)
 {
@@ -238,7 +248,7 @@ static void answer_one(struct answer *a, const struct resource *r)
         return;
     }
     void **items = arena_alloc(a->arena, sizeof items[0]);
-    items[0] = message_of(r->record, &view, a->arena);
+    items[0] = item_of(a, r->record, &view);
     if (r->record ==
         &record_sale) { /* so that a gateway's copy has all that the sale's page needs */
         Holdfast__Sale *sale = items[0];
@@ -279,7 +289,7 @@ static void answer_list(struct answer *a, const struct resource *r)
     void **items = arena_alloc(a->arena, page.limit * sizeof items[0]);
     while (page_more(&page)) {
         if (get_next(a->engine, a->request, &page.cursor, &view)) {
-            items[page.count++] = message_of(r->record, &view, a->arena);
+            items[page.count++] = item_of(a, r->record, &view);
         }
     }
     page_close(a, &page);

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -603,6 +604,85 @@ static void test_a_crowd_is_spread(void **state)
     }
 }
 
+static uint64_t longest_delay_ms(struct pace *p, uint64_t round, int users)
+{
+    uint64_t longest_ms = 0;
+    for (int i = 0; i < 50000; i++) {
+        char user[16];
+        snprintf(user, sizeof user, "u%d", i % users);
+        uint64_t delay_ms = pace_delay_ms(p, round * PACE_ROUND_MS, user);
+        longest_ms = delay_ms > longest_ms ? delay_ms : longest_ms;
+    }
+    return longest_ms;
+}
+
+static void test_delays_grow_with_the_crowd(void **state)
+{
+    (void)state;
+    static struct pace p;
+    pace_init(&p, 1, 2);
+    assert_int_equal(longest_delay_ms(&p, 0, 1), 0);
+    assert_in_range(longest_delay_ms(&p, 0, 50000), 19000, 20000);
+    assert_in_range(longest_delay_ms(&p, 1, 1), 19000, 20000);
+    assert_int_equal(longest_delay_ms(&p, 2, 1), 0);
+}
+
+/* state NULL: the page must keep asking. */
+static void expect_watch(const struct parts *p, int64_t minute, const char *state, int64_t until)
+{
+    struct buyer_status s;
+    assert_int_equal(buyer_can_watch(&p->buyer, minute * MINUTE_MS, &s), state != NULL);
+    if (state != NULL) {
+        assert_string_equal(buyer_state_name(s.state), state);
+        assert_int_equal(s.until_ms, until * MINUTE_MS);
+    }
+}
+
+static void test_who_can_watch(void **state)
+{
+    (void)state;
+    struct parts *p = begin();
+    expect_watch(p, 1, "soon", 200);
+    expect_watch(p, 200, NULL, 0);
+    p->sale.phase = SALE_PAUSED;
+    expect_watch(p, 150, "open", 200);
+    p->buyer.denial = &p->denial;
+    p->denial.until_ms = p->sale.opens_ms + MINUTE_MS;
+    expect_watch(p, 1, "denied", 101);
+    p->buyer.order = &p->order;
+    p->order.status = ORDER_CANCELLED; /* its payment may still arrive */
+    expect_watch(p, 150, NULL, 0);
+
+    p = begin();
+    p->sale.eligibility_required = true;
+    p->sale.eligibility_opens_ms = 10 * MINUTE_MS;
+    p->sale.eligibility_closes_ms = 100 * MINUTE_MS;
+    p->sale.open_to_all_ms = 130 * MINUTE_MS;
+    expect_watch(p, 1, "soon", 10);
+    expect_watch(p, 11, "eligibility", 100);
+    expect_watch(p, 101, "soon", 130);
+    p->sale.eligibility_opens_ms = p->sale.opens_ms;
+    expect_watch(p, 1, "soon", 100);
+    p->sale.eligibility_opens_ms = 10 * MINUTE_MS;
+    p->buyer.eligibility = &p->eligibility;
+    p->eligibility.use_by_ms = 120 * MINUTE_MS;
+    expect_watch(p, 11, "granted", 120);
+
+    p = begin();
+    p->sale.allocation = ALLOCATION_DRAW;
+    p->sale.draws_ms = 50 * MINUTE_MS;
+    p->buyer.entry = &p->entry;
+    expect_watch(p, 1, "draw", 50);
+    p->sale.draw_stage = DRAW_SEALED;
+    expect_watch(p, 51, "draw", 200);
+    p->sale.draw_stage = DRAW_RANKING; /* its end does not change the sale's version */
+    expect_watch(p, 52, NULL, 0);
+    p->sale.draw_stage = DRAW_DONE;
+    expect_watch(p, 52, NULL, 0);
+    p->entry.ranked = true;
+    expect_watch(p, 52, "not_drawn", 100);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -628,6 +708,8 @@ int main(void)
         cmocka_unit_test(test_a_turn_is_not_missed),
         cmocka_unit_test(test_a_draw_is_heard_of),
         cmocka_unit_test(test_a_crowd_is_spread),
+        cmocka_unit_test(test_delays_grow_with_the_crowd),
+        cmocka_unit_test(test_who_can_watch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

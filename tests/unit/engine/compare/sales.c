@@ -96,6 +96,27 @@ void compare_sale(struct run *r, int i)
     EXPECT(r, v.orders_exchanged == count_successors(m, i, EVENT_ORDER_EXCHANGE_PLACED), "sale");
 }
 
+/* The heads never claim that a served entry waits, and they show every waiting entry for a few units. */
+static void compare_line_heads(struct run *r, const struct entry_view *entry, uint64_t rank)
+{
+    static struct sale_view sale;
+    EXPECT(r, engine_get_sale(r->engine, entry->sale, &sale), "sale");
+    bool waits = false;
+    for (const struct offer_view *o = sale.offers; o < sale.offers + sale.offers_count; o++) {
+        for (uint32_t i = 0; i < o->line_heads_count && str_equal(o->sku, entry->sku); i++) {
+            waits |= o->line_heads[i].rank <= rank && o->line_heads[i].quantity <= entry->quantity;
+        }
+    }
+    bool is_secret =
+        sale.allocation == ALLOCATION_DRAW && (sale.draw_stage != DRAW_DONE || sale.figures_hidden);
+    if (is_secret || entry->state == ENTRY_ORDERED) {
+        EXPECT(r, !waits, "line heads");
+    } else if (entry->ranked) {
+        EXPECT(r, entry->rank == rank && (waits || entry->quantity >= LINE_HEADS_MAX),
+               "line heads");
+    }
+}
+
 /* One entry, and who is ahead of it. */
 static void compare_entry(struct run *r, int member)
 {
@@ -112,6 +133,7 @@ static void compare_entry(struct run *r, int member)
     EXPECT(r, v.quantity == x->entry.quantity && v.entered_ms == x->entry.entered, "entry");
     EXPECT(r, v.order == x->entry.order, "entry");
     EXPECT(r, v.ranked == (v.state == ENTRY_WAITING && x->entry.ranked), "entry");
+    compare_line_heads(r, &v, x->entry.rank);
     uint64_t most_people = 0, most_units = 0;
     for (uint32_t p = 0; p < m->skus[x->entry.sku].parts_count && v.ranked; p++) {
         int part = m->skus[x->entry.sku].parts[p];
