@@ -22,6 +22,7 @@ from clusters.signals import frozen
 from clusters.further_gateway import FurtherGateway, ordering
 from gateway_harness import Wire
 from gateway_refuses import FIRST, warm
+from nginx_cache import RULES
 from processes import PATIENCE_S, Process, free_port, wait
 
 EXAMPLE = harness.ROOT / "packaging/examples/nginx/holdfast.conf"
@@ -33,7 +34,7 @@ class Front:
     """nginx with the example, of which only names and addresses are changed, as its first lines ask for."""
 
     def __init__(self, stage, ports, cache_rules=""):
-        """cache_rules: more locations, which can use the cache `cdn`."""
+        """cache_rules: more locations, which can use the cache `holdfast_cache`."""
         self.port = free_port()
         self.folder = stage.path(f"nginx-{self.port}")
         os.makedirs(self.folder, 0o755)
@@ -48,7 +49,7 @@ class Front:
             assert old in text, f"the example has no {old}"
             text = text.replace(old, new)
         if cache_rules:
-            text = f"proxy_cache_path {self.folder}/cache keys_zone=cdn:1m;\n{text}"
+            text = f"proxy_cache_path {self.folder}/cache keys_zone=holdfast_cache:1m;\n{text}"
         temporary = "".join(f"{kind}_temp_path {self.folder}/{kind};\n"
                             for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         pathlib.Path(self.folder, "nginx.conf").write_text(
@@ -198,7 +199,7 @@ def test_a_retry_is_no_first_try(stage):
 
 def cache_rule(pattern, key, ignored):
     """A rule of a CDN with a minimum TTL of an hour, as a location of nginx. key None: it does not cache."""
-    caching = "" if key is None else (f'proxy_cache cdn; proxy_cache_key "$uri|{key}"; proxy_cache_valid 200 1h; '
+    caching = "" if key is None else (f'proxy_cache holdfast_cache; proxy_cache_key "$uri|{key}"; proxy_cache_valid 200 1h; '
                                       f"proxy_ignore_headers {ignored}; add_header X-Cache $upstream_cache_status;")
     return f"location ~ ^{pattern.replace('*', '.*')}$ {{ proxy_pass http://holdfast; {caching} }}\n"
 
@@ -208,7 +209,7 @@ def rules_of_the_guide():
     for pattern, key in re.findall(r"^\| `(\S+)` \| (.*?) \|", section, re.M):
         parts = [f"$arg_{name}" if name.islower() else "$http_" + name.lower().replace("-", "_")
                  for name in re.findall(r"`(\S+)`", key)] + ["$args"] * ("query string" in key)
-        yield cache_rule(pattern, None if key == "Do not cache" else "|".join(parts), "Cache-Control Vary")
+        yield pattern, None if key == "Do not cache" else "|".join(parts)
 
 
 def cdn_with(stage, rules):
@@ -227,7 +228,7 @@ def check_buyers_are_kept_apart(stage, cdn, sale):
 
 def test_the_cdn_rules_of_the_guide(stage):
     """Through a cache that heeds nothing but these rules, each caller gets what the gateway itself would return."""
-    cdn = cdn_with(stage, rules_of_the_guide())
+    cdn = cdn_with(stage, [cache_rule(*rule, "Cache-Control Vary") for rule in rules_of_the_guide()])
     check_buyers_are_kept_apart(stage, cdn, "cached")
     script = "/pages/" + re.search(r"sale-\w+\.js", cdn.get("/holdfast-sale.js").body.decode())[0]
     callers = [stage.authorization("backend"), {}, *({"Origin": shop} for shop in SHOPS), {"Accept-Language": "de"}]
@@ -245,6 +246,18 @@ def test_the_cdn_rules_of_the_guide(stage):
     for path in ("/v1/time", "/v1/orders", "/v1/sales/cached/me"):
         answer = cdn.get(path, **stage.authorization("user:ann"))
         assert answer.status == 200 and "x-cache" not in answer.headers, (path, answer.status, answer.headers)
+
+
+def test_the_packaged_cache_rules(stage):
+    """They are those of the guide, and work in the example as their first lines say."""
+    text = RULES.read_text()
+    packaged = [(pattern.replace(".*", "*"), key or None) for pattern, key in
+                re.findall(r'location ~ \^(\S+)\$ {[^}"]*(?:"\$holdfast_path\|(.*?)")?', text)]
+    assert [*packaged, ("*", None)] == list(rules_of_the_guide()), packaged
+    cdn = cdn_with(stage, [f'include "{RULES}"; add_header X-Cache $upstream_cache_status;\n'])
+    check_buyers_are_kept_apart(stage, cdn, "packaged")
+    for path in ("/v1/sales/packaged", "/s/packaged", "/holdfast-sale.js"):
+        wait(f"{path} is cached", lambda path=path: cdn.get(path).headers["x-cache"] == "HIT")
 
 
 def test_a_cache_rule_that_is_too_wide(stage):
