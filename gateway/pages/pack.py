@@ -23,7 +23,7 @@ TYPES = {".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf
 # Names that only the modules of the element use for their parts: they get short ones. None is the name of a state or a
 # text, a field of an answer, or kept in the browser.
 OWN_NAMES = """
-    alone asked askIn beat begin buyer came changeLanguage device dismiss doubt due emit end failed filled
+    alone asked beat begin buyer came changeLanguage device dismiss doubt due emit end failed filled
     giveUp hasFailed hearResume indexNeeded intent kept knowsHow largest leads listening loud mark money needToken noLine note
     notedIn off offer offered overlaps press range reject rejected said span speak speakFirst spoken stateNow
     stoodStill suffices takeFailure takeSale takeState ticked took waits wake wantedIn

@@ -95,7 +95,7 @@ STAGES = {
     "drop": Stage(GCC, (Run(("drop",)),), setup="drop", prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1)),
     "vendure": Stage(GCC, (), setup="node", prepare=(*WORKSPACE, ("integrations/install", "vendure")),
                      node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
-    "browser": Stage(GCC, (Run(("browser",)),)),
+    "browser": Stage(GCC, (Run(("browser",)),), prepare=(("tests/support/earlier_build.py", GCC.folder, "230a38fc"),)),
     "https": Stage(GCC, (Run(("https",)),), setup="https"),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,)),
     "package": Stage(GCC, (Run(("package",)),)),

@@ -177,7 +177,7 @@ class Buyer:
 
     def rest(self):
         """The page learns nothing new until somebody presses or asks: an answer that is under way is too late."""
-        self.run("clearTimeout(e.next); e.run.taken = e.asked + 1")
+        self.run("clearTimeout(e.next); e.run.taken = e.asked + 1; e.run.watch = null")
 
     def ask(self):
         """As if the buyer came back to the tab."""

@@ -1,7 +1,8 @@
 /* <holdfast-sale sale="launch">: what a buyer sees of a sale, and the way from the first look to the shop's checkout.
  *
  * Happy path: ask for the state → show it → the button → an order, under a key that is written down first → the shop's
- * checkout. The gateway says when to ask again; the shop's clock alone turns the button on at the opening.
+ * checkout. A waiting page polls the public sale (watch.js); otherwise the gateway says when to ask again. The shop's clock
+ * alone turns the button on at the opening.
  *
  * Failure modes: no answer to a question → what was there stays, and the question is asked again, less and less often.
  * No answer to a write → the same write again, until its outcome is known (writes.js). */
@@ -9,9 +10,10 @@
 import { build, CHOOSING, ENTERING, isToPay, paint } from "./paint.js"
 import { Clock } from "./clock.js"
 import { call, listen } from "./gateway.js"
-import { Intent, userOf } from "./intent.js"
+import { claimsOf, Intent } from "./intent.js"
 import { endOf, stateAt } from "./view.js"
-import { drop, go, ORDERS, want } from "./writes.js"
+import { canWatch, openingsOf, Watch } from "./watch.js"
+import { drop, go, isBehind, ORDERS, want } from "./writes.js"
 
 const LANGUAGE_NAME = "holdfast-language"
 const TOKEN_MS = 8000 /* so long a shop may take to hand out a token before a visitor is told that one is missing */
@@ -19,6 +21,7 @@ const TOKEN_MS = 8000 /* so long a shop may take to hand out a token before a vi
 const CLAIM_STATES = [...CHOOSING, "soon", "eligibility", "outside"]
 const UNPAID = ["pending_payment", "expired", "cancelled"]
 const SLOW_MS = 1500 /* without an answer: then the page says that it is asking */
+const FOCUS_MS = 5000 /* a status of this age is read again when the window gets the focus */
 
 const mustPayAgain = order => order?.rejected_at || order?.payment_failed
 
@@ -43,6 +46,7 @@ class HoldfastSale extends HTMLElement {
         this.listening = new AbortController()
         const { signal } = this.listening, again = () => document.hidden || this.run && this.ask()
         addEventListener("online", again, { signal })
+        addEventListener("focus", () => this.clock.now() - this.run?.watch?.readAt > FOCUS_MS && again(), { signal })
         addEventListener("offline", () => this.paint(), { signal })
         addEventListener("pageshow", event => event.persisted && again(), { signal })
         document.addEventListener("visibilitychange", () => document.hidden ? this.hearResume() : again(), { signal })
@@ -75,7 +79,7 @@ class HoldfastSale extends HTMLElement {
      * it may have been for the same buyer: what they see stays until there is an answer. */
     begin(before) {
         if (!this.isConnected || !this.$) return
-        const sale = this.getAttribute("sale"), buyer = userOf(this.user), same = buyer && buyer === before?.buyer
+        const sale = this.getAttribute("sale"), buyer = claimsOf(this.user).sub ?? "", same = buyer && buyer === before?.buyer
         clearTimeout(this.next)
         const run = this.run = sale ? {
             sale, buyer, path: `v1/sales/${encodeURIComponent(sale)}`, intent: new Intent(sale, buyer), failed: 0,
@@ -177,6 +181,7 @@ class HoldfastSale extends HTMLElement {
     async ask() {
         const { run, user } = this, number = ++this.asked, index = this.indexNeeded(run)
         clearTimeout(this.next)
+        run.watch = null
         const speaks = this.words || this.speakFirst()
         const answer = await call("GET", run.path + (user ? "/me" : "") + (index ? `?min_index=${index}` : ""), { token: user })
         await speaks
@@ -189,9 +194,43 @@ class HoldfastSale extends HTMLElement {
         const wait_ms = !this.words || answer.status !== 200 ? this.takeFailure(run, answer)
             : user ? this.takeState(run, answer) : await this.takeSale(run, answer)
         if (run !== this.run) return
-        this.askIn(Math.min(wait_ms, this.reconnectIn()))
-        this.hearResume()
+        run.lead_ms = 10000 + Math.random() * 45000
+        this.schedule(wait_ms)
         if (answer.status === 200) this.askPage()
+    }
+
+    async poll() {
+        const { run, clock } = this, { watch } = run
+        const answer = await call("GET", run.path)
+        if (watch !== this.run?.watch) return
+        if (isBehind(this)) {
+            this.ask()
+        } else if (answer.status === 200) {
+            this.showView(answer)
+            this.askPage()
+        } else {
+            watch.fallBack(clock.now())
+            this.schedule(Math.max(answer.body?.retry_after_ms ?? 0, watch.pollIn(clock.now())))
+        }
+    }
+
+    showView({ body, index, time }) {
+        const { run } = this, { watch } = run, now = this.clock.now()
+        watch.takeView(body, index, now)
+        if (this.user) {
+            run.data = { ...run.data, ...watch.derive(now) }
+            this.paint()
+        }
+        this.schedule(this.user ? watch.pollIn(now, time) : this.showVisitor(run, time))
+    }
+
+    /* wait_ms: until the next poll if the page watches the public sale, and otherwise until the next question. */
+    schedule(wait_ms) {
+        if (!this.run) return /* the shop's page has removed the element in an event handler */
+        const { watch } = this.run, ask_ms = Math.min(watch ? watch.askAt - this.clock.now() : wait_ms, this.reconnectIn())
+        clearTimeout(this.next)
+        this.next = wait_ms < ask_ms ? setTimeout(() => this.poll(), wait_ms) : setTimeout(() => this.ask(), ask_ms)
+        this.hearResume()
     }
 
     /* Nobody knows when a pause ends, so the gateway tells: who waits is as early as who loads the page again. Not in a tab
@@ -199,10 +238,11 @@ class HoldfastSale extends HTMLElement {
     hearResume() {
         const { run } = this
         if (run?.data?.sale?.phase === "paused" && !document.hidden) {
-            this.stream ??= listen(`${run.path}/events`, ({ phase }) => {
-                if (phase === "paused") return
+            this.stream ??= listen(`${run.path}/events`, sale => {
+                if (sale.phase === "paused") return
                 this.stream = this.stream.close()
-                this.ask()
+                if (this.run.watch) this.showView({ body: sale })
+                else this.ask()
             })
         } else {
             this.stream = this.stream?.close()
@@ -210,21 +250,18 @@ class HoldfastSale extends HTMLElement {
     }
 
     /* The gateway closes idle connections, and a crowd that reconnected at the opening would make it wait for their handshakes.
-     * So each page asks at a random moment of the last minute before each opening. */
+     * So each page asks at a random moment of the last minute before each opening, which also corrects its clock. */
     reconnectIn() {
-        const sale = this.run.data?.sale ?? {}
-        const openings = sale.eligibility_required ? [sale.eligibility_opens_at, sale.opens_at, sale.open_to_all_at] : [sale.opens_at]
-        const ahead_ms = openings.map(time => Date.parse(time) - this.clock.now()).filter(left_ms => left_ms > 60000)
-        return Math.min(...ahead_ms) - 10000 - Math.random() * 45000 /* Infinity if there is none */
+        const { data, watch, lead_ms = 0 } = this.run, sale = data?.sale ?? {}, now = this.clock.now()
+        const known = openingsOf(watch?.status.sale ?? sale)
+        const ahead = openingsOf(sale).filter(time => time > now && time - (watch?.readAt ?? now) > 60000)
+            .filter(time => time - lead_ms > now || known.includes(time)) /* if it was moved that near, all would ask at once */
+        return Math.min(...ahead) - lead_ms - now /* Infinity if there is none */
     }
 
-    askIn(wait_ms) {
-        clearTimeout(this.next)
-        this.next = setTimeout(() => this.ask(), wait_ms)
-    }
-
-    /* These three give the time until the next question. */
+    /* These three give the time until the next request. */
     takeFailure(run, answer) {
+        run.watch = null
         if (answer.status === 404 || answer.status === 400) { /* 400: nothing can have this id */
             run.data = { state: "absent" }
             run.failed = 0
@@ -240,6 +277,7 @@ class HoldfastSale extends HTMLElement {
     takeState(run, { asked, body, index }) {
         const { clock } = this, { intent } = run
         clock.set(body.time, asked)
+        run.watch = null
         if (index < this.indexNeeded(run)) return 200
         run.failed = 0
         run.index = index
@@ -256,23 +294,35 @@ class HoldfastSale extends HTMLElement {
             if (wanted && (refused || wanted.path !== ORDERS) && wanted.state !== this.offered()) intent.end(index, now)
             else if (wanted && !(refused && (body.claim_needed || refused === this.mark))) go(this)
         }
+        if (canWatch(body)) {
+            run.watch = new Watch(body, index, clock.now())
+            run.refreshAt = run.watch.planRefresh(run.refreshAt)
+            run.watch.fallBack(claimsOf(this.user).exp * 1000 || Infinity) /* to learn that the token has expired */
+        }
         this.paint()
-        return body.next_ms
+        return run.watch?.pollIn(clock.now()) ?? body.next_ms
     }
 
     /* Nobody is known: the sale as anybody sees it. Its answer may come from a cache, so the time is asked apart. */
-    async takeSale(run, { body }) {
+    async takeSale(run, { body, index, time }) {
         const answer = await call("GET", "v1/time")
         if (run !== this.run) return 0
         if (answer.status !== 200) return this.takeFailure(run, answer)
         this.clock.set(answer.body.time, answer.asked)
         run.failed = 0
+        run.watch = new Watch({ sale: body }, index, this.clock.now())
         if (run.knowsHow === undefined) this.needToken()
+        return this.showVisitor(run, time)
+    }
+
+    /* Returns the time until the next poll. */
+    showVisitor(run, writtenAt) {
+        const { watch } = run, { sale } = watch.newest
         const patience_ms = run.knowsHow ? 0 : run.since + TOKEN_MS - performance.now()
         if (patience_ms <= 0) run.over = null
-        if (!run.over) run.data = { state: patience_ms > 0 ? "visitor" : "signin", sale: body, ...this.keptFor(run, body) }
+        if (!run.over) run.data = { state: patience_ms > 0 ? "visitor" : "signin", sale, ...this.keptFor(run, sale) }
         this.paint()
-        return patience_ms > 0 ? patience_ms : 15000
+        return patience_ms > 0 ? patience_ms : watch.pollIn(this.clock.now(), writtenAt)
     }
 
     /* What a visitor has, or may have, in this sale: {kept: the look that says so, order, entry}. The last two are from
@@ -328,7 +378,7 @@ class HoldfastSale extends HTMLElement {
 
     /* The time that the figure counts down to has come. */
     due() {
-        if (!this.run.busy) this.askIn(Math.random() * 1000)
+        if (!this.run.busy && !this.run.watch) this.schedule(Math.random() * 1000)
     }
 
     /* The device slept: what is left of the stock then is no news. */

@@ -2,7 +2,7 @@
 const BASE = new URL("..", import.meta.url)
 const PATIENCE_MS = 10000
 
-/* Gives {status, body, code, index, asked}. Only the gateway's own answers count: from anything else, such as an error
+/* Gives {status, body, code, index, time, asked}. Only the gateway's own answers count: from anything else, such as an error
  * page of a proxy or no answer at all, nobody can tell what happened, and status is 0. */
 export async function call(method, path, { token, key, body, first, lasting } = {}) {
     const asked = performance.now(), headers = {}
@@ -20,7 +20,7 @@ export async function call(method, path, { token, key, body, first, lasting } = 
         const good = answer.ok || content.code
         return {
             status: good ? answer.status : 0, body: content, code: answer.ok ? "" : content.code, asked,
-            index: Number(answer.headers.get("Holdfast-Log-Index")),
+            index: Number(answer.headers.get("Holdfast-Log-Index")), time: Date.parse(answer.headers.get("Holdfast-Time")),
         }
     } catch {
         return { status: 0, asked }

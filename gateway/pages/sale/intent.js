@@ -15,12 +15,12 @@ const WANTED_MS = 15 * 60000 /* an older one is nobody's wish any more; whether 
 const BEHIND_MS = 60000 /* a node that is further behind than this is not asked by the gateway */
 const TURN_MS = 1000 /* for another tab, which the device may have put to sleep */
 
-export function userOf(token) {
+export function claimsOf(token) {
     try {
         const bytes = atob(token.split(".")[1].replace(/-/g, "+").replace(/_/g, "/"))
-        return JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, c => c.charCodeAt(0)))).sub
+        return JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, c => c.charCodeAt(0)))) ?? {}
     } catch {
-        return ""
+        return {}
     }
 }
 

@@ -66,7 +66,7 @@ function finish(element, { index, code, body }, wanted = {}) {
 }
 
 /* What this tab shows is older than the last write of any. */
-const isBehind = element => element.run.index < element.indexNeeded(element.run)
+export const isBehind = element => element.run.index < element.indexNeeded(element.run)
 
 /* The buyer has pressed a button that sends this request. */
 export function want(element, path, body) {
