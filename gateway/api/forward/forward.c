@@ -1,12 +1,15 @@
 /* Owns: the rule, the requests that it covers, and the address of the service. */
 #include "gateway/api/forward/forward.h"
 
+#include <ctype.h>
 #include <strings.h>
 
 #include "base/log.h"
 #include "gateway/api/forward/forward_call.h"
+#include "gateway/api/forward/forward_fields.h"
 #include "gateway/api/forward/forward_page.h"
 #include "gateway/api/request/routes.h"
+#include "gateway/api/response.h"
 
 #define PREFIX_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"
 #define LOOKUP_VALID_MS   1000 /* a restarted container may have another address */
@@ -64,37 +67,38 @@ int forward_parse_rule(struct forward_rule *rule, const char *text)
 
 /* ---- paths ---- */
 
-/* Removes the character from the beginning of the path, if it is there in either form. */
-static bool skip(struct str *path, char plain, const char encoded[static 4])
+/* Removes the character from the beginning of the path, however often it is percent-encoded. */
+static bool skip(struct str *path, char plain, const char hex[static 3])
 {
     uint32_t size = 0;
     if (path->len >= 1 && path->ptr[0] == plain) {
         size = 1;
-    } else if (path->len >= 3 && strncasecmp(path->ptr, encoded, 3) == 0) {
-        size = 3;
+    } else if (path->len >= 3 && path->ptr[0] == '%') {
+        uint32_t at = 1;
+        while (at + 4 <= path->len && memcmp(path->ptr + at, "25", 2) == 0) {
+            at += 2;
+        }
+        size = strncasecmp(path->ptr + at, hex, 2) == 0 ? at + 2 : 0;
     }
     *path = (struct str){path->ptr + size, path->len - size};
     return size > 0;
 }
 
-static bool skip_separator(struct str *path)
-{
-    return skip(path, '/', "%2f") || skip(path, '\\', "%5c");
-}
-
-/* A service that resolves ".." would serve a path outside the prefix. */
+/* A service that resolves ".." would serve a path outside the prefix. Servers differ in what they
+ * first cut off a segment, such as ";parameters", spaces or a NUL. So only a letter or a digit
+ * makes the dots part of a name. */
 static bool has_parent_segment(struct str path)
 {
     while (path.len > 0) {
-        if (!skip_separator(&path)) {
+        if (!skip(&path, '/', "2f") && !skip(&path, '\\', "5c")) {
             path = (struct str){path.ptr + 1, path.len - 1};
             continue;
         }
         unsigned dots = 0;
-        while (skip(&path, '.', "%2e")) {
+        while (skip(&path, '.', "2e")) {
             dots++;
         }
-        if (dots == 2 && (path.len == 0 || skip_separator(&path))) {
+        if (dots >= 2 && (path.len == 0 || !isalnum((unsigned char)path.ptr[0]))) {
             return true;
         }
     }
@@ -181,6 +185,9 @@ void forward_run(struct exchange *x)
     if (x->refusal != PROBLEM_NONE) {
         x->problem = x->refusal;
         forward_page_send(x, problem_info(x->refusal)->status);
+    } else if (!forward_fields_check_request(r)) {
+        problem_send(x, PROBLEM_HEADERS_TOO_LARGE, "header:Connection",
+                     "Connection names too many fields.");
     } else if (r->body.len > HTTP_BODY_INLINE &&
                s->bodies_size + r->content.capacity > s->limits.buffers_max / part) {
         s->buffers_shed++;

@@ -17,7 +17,6 @@
 
 #define TIMEOUT_MS 20000 /* less than the default drain-timeout */
 #define PART_SIZE  16000 /* with its framing, it fits into one TLS record */
-#define FIELDS_MAX 48    /* of a response; HTTP/2 needs room for the gateway's own */
 
 struct forward_call {
     struct exchange *exchange; /* NULL: the call is closing */
@@ -27,15 +26,13 @@ struct forward_call {
     bool is_connected;
 
     llhttp_t parser;
-    size_t field_start; /* in the exchange's fields, of the one that is arriving */
-    bool passes_field;
-    unsigned fields_count;
     int status;        /* 0 until the head is complete */
     bool sends_chunks; /* to the client */
     bool is_complete;
 
-    struct out head; /* of the request */
-    char head_memory[1024];
+    struct out head;   /* of the request */
+    struct out fields; /* of the response: its headers, and then its trailers, which are dropped */
+    char head_memory[1024], fields_memory[512];
 };
 
 /* ---- the end ---- */
@@ -44,6 +41,7 @@ static void close_cb(uv_handle_t *handle)
 {
     struct forward_call *call = handle->data;
     out_close(&call->head);
+    out_close(&call->fields);
     free(call);
 }
 
@@ -97,36 +95,24 @@ uint64_t forward_call_deadline_ms(const struct exchange *x)
 static int on_field_text(llhttp_t *parser, const char *at, size_t size)
 {
     struct forward_call *call = parser->data;
-    struct out *fields = &call->exchange->http.fields;
-    if (fields->size + size > HTTP_HEAD_SIZE_MAX) {
+    if (call->fields.size + size > HTTP_HEAD_SIZE_MAX) {
         return -1;
     }
-    out_bytes(fields, at, size);
+    out_bytes(&call->fields, at, size);
     return 0;
 }
 
 static int on_name_complete(llhttp_t *parser)
 {
     struct forward_call *call = parser->data;
-    struct out *fields = &call->exchange->http.fields;
-    struct str name = {fields->data + call->field_start,
-                       (uint32_t)(fields->size - call->field_start)};
-    bool is_trailer = call->status != 0;
-    call->passes_field = !is_trailer && forward_fields_pass_response(name);
-    out_literal(fields, ": ");
+    out_literal(&call->fields, ": ");
     return 0;
 }
 
 static int on_value_complete(llhttp_t *parser)
 {
     struct forward_call *call = parser->data;
-    struct out *fields = &call->exchange->http.fields;
-    if (call->passes_field) {
-        out_literal(fields, "\r\n");
-        call->field_start = fields->size;
-        call->fields_count++;
-    }
-    fields->size = call->field_start;
+    out_literal(&call->fields, "\r\n");
     return 0;
 }
 
@@ -136,14 +122,16 @@ static int on_headers_complete(llhttp_t *parser)
     struct forward_call *call = parser->data;
     struct exchange *x = call->exchange;
     int status = parser->status_code;
-    if (status < 100 || status == 101 || status > 599 || call->fields_count > FIELDS_MAX) {
+    if (status < 100 || status == 101 || status > 599) {
         return -1;
     }
+    struct str lines = {call->fields.data, (uint32_t)call->fields.size};
+    call->fields.size = 0;
     if (status < 200) { /* an interim response is dropped */
-        x->http.fields.size = 0;
-        call->field_start = 0;
-        call->fields_count = 0;
         return 1;
+    }
+    if (!forward_fields_write_response(&x->http.fields, lines, (parser->flags & F_CHUNKED) != 0)) {
+        return -1;
     }
     bool has_body = status != 204 && status != 304 && x->http.request.method != HTTP_HEAD;
     if ((parser->flags & F_CONTENT_LENGTH) && status != 204) {
@@ -152,7 +140,6 @@ static int on_headers_complete(llhttp_t *parser)
         response_field(x, "Transfer-Encoding", STR_LITERAL("chunked"));
         call->sends_chunks = true;
     }
-    call->field_start = x->http.fields.size;
     call->status = status;
     parser->upgrade = 0;
     return has_body ? 0 : 1;
@@ -206,7 +193,6 @@ static void send_part(struct forward_call *call)
     if (x->http.has_more) {
         http_parts_send(&x->http, !call->is_complete);
     } else {
-        x->http.fields.size = call->field_start; /* without the beginning of a trailer */
         x->http.endless = true;
         x->http.has_more = !call->is_complete;
         response_send_forwarded(x, call->status);
@@ -230,7 +216,8 @@ static void read_cb(uv_stream_t *stream, ssize_t size, const uv_buf_t *buffer)
     if (size == UV_EOF) {
         (void)llhttp_finish(&call->parser); /* completes a body that has no framing */
     } else if (size > 0 && llhttp_execute(&call->parser, buffer->base, (size_t)size) != HPE_OK) {
-        problem = "its response is malformed, or has too many or too large headers";
+        problem = "its response is malformed, has too many or too large headers, or has a transfer "
+                  "coding other than chunked";
     }
     if (problem != NULL && !call->is_complete) {
         fail(x, 502, problem);
@@ -278,6 +265,7 @@ void forward_call_start(struct exchange *x, const char *address, uint16_t port)
     call->exchange = x;
     x->forward_call = call;
     out_init(&call->head, call->head_memory, sizeof call->head_memory);
+    out_init(&call->fields, call->fields_memory, sizeof call->fields_memory);
     forward_fields_write_request(&call->head, x);
     llhttp_init(&call->parser, HTTP_RESPONSE, &settings);
     call->parser.data = call;

@@ -12,8 +12,8 @@
 #include "proto/record/user_id.h"
 
 /* Takes scheme and host off the absolute form, which proxies send (RFC 9112 §3.2.2). False: it has no host, or a wrong
- * one. */
-static bool cut_authority(struct str *target)
+ * one. That host replaces the Host field. */
+static bool cut_authority(struct str *target, struct str *authority)
 {
     for (int i = 0; i < 2; i++) {
         struct str scheme = i == 0 ? STR_LITERAL("http://") : STR_LITERAL("https://");
@@ -25,8 +25,8 @@ static bool cut_authority(struct str *target)
             p++;
         }
         *target = (struct str){p, (uint32_t)(end - p)};
-        return p > host && *host != ':' &&
-               http_is_authority((struct str){host, (uint32_t)(p - host)});
+        *authority = (struct str){host, (uint32_t)(p - host)};
+        return p > host && *host != ':' && http_is_authority(*authority);
     }
     return true;
 }
@@ -40,7 +40,8 @@ bool route_split_target(struct exchange *x, struct str *path, struct str *query)
         return true;
     }
     bool has_host = t.len > 0 && t.ptr[0] != '/';
-    if (!cut_authority(&t) || (t.ptr == x->http.request.target.ptr && has_host)) {
+    if (!cut_authority(&t, &x->http.request.fields[FIELD_HOST]) ||
+        (t.ptr == x->http.request.target.ptr && has_host)) {
         return route_refuse(x, PROBLEM_INVALID_REQUEST, NULL,
                             "The request target must be a path, or an http URL with a host.");
     }

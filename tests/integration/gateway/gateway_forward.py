@@ -140,6 +140,64 @@ def test_other_paths_stay_with_the_gateway(stage):
     stage.expect(404, "GET", "/shop/", listener="admin")
 
 
+def test_no_spelling_of_the_parent_reaches_the_service(stage):
+    with stage.connect("public") as wire:
+        for prefix in ("/shop/", "/shop/events/", "/shop/a;b%255c"):
+            for dots in ("..", ".%2E", "%252e%25252E", "..."):
+                for end in ("", ";", ";a=b", "%3B", "%00", "%20", "%09", "+", "%3f", "%23", "%252f", "::$DATA"):
+                    stage.expect(404, "GET", f"{prefix}{dots}{end}/private/a.txt", wire=wire)
+    for dots in (".\t.", "\t..", ".\f."):  # parsers of URLs remove white space
+        stage.expect(400, "GET", f"/shop/{dots}/private/a.txt")
+    for path in ("/shop/a..;b", "/shop/.well-known;a=..", "/shop/.%25", "/shop/%2525"):
+        served = serve()
+        stage.expect(200, "GET", path)
+        assert served.result().line == f"GET {path} HTTP/1.1"
+
+
+def test_fields_named_in_connection_are_dropped(stage):
+    response = (b"HTTP/1.1 200 OK\r\nA: 1\r\nConnection: a ,, Content-Length\r\nconnection: B\r\nb: 2\r\nAb: 3\r\n"
+                b"Content-Length: 2\r\n\r\nok")
+    for wire in both_protocols(stage):
+        serve(response)
+        answer = stage.expect(200, "GET", "/shop/", wire=wire)
+        assert answer.body == b"ok" and set(answer.headers) & {"a", "b", "ab"} == {"ab"}, answer.headers
+    sent = {"A": "1", "Connection": "a ,, Cookie", "connection": "B,Host,X-Forwarded-For", "b": "2", "Ab": "3", "Cookie": "c=4"}
+    served = serve()
+    stage.expect(200, "GET", "/shop/", headers=sent)
+    assert served.result().fields == {"host": "localhost", "ab": "3", "x-forwarded-for": "127.0.0.1", "connection": "close"}
+    serve(response.replace(b": B", b": B" + b",c" * 13))
+    check_page(stage.call("GET", "/shop/", headers={"Connection": ",".join("a" * 16)}), 502)
+    stage.expect(431, "GET", "/shop/", headers={"Connection": ",".join("a" * 17)})
+
+
+def test_the_service_gets_one_host(stage):
+    for head, host in ((b"/shop/ HTTP/1.0", f"127.0.0.1:{PORT}"),
+                       (b"/shop/ HTTP/1.1\r\nHost:", f"127.0.0.1:{PORT}"),
+                       (b"http://shop.example/shop/ HTTP/1.0", "shop.example"),
+                       (b"HTTPS://[::1]:8443/shop/ HTTP/1.1\r\nHost: other.example", "[::1]:8443")):
+        with stage.connect("public") as wire:
+            wire.send(b"GET " + head + b"\r\n\r\n")
+            assert Call().respond().fields.get("host") == host, head
+
+
+def test_other_transfer_codings_are_refused(stage):
+    for codings in ("gzip, chunked", "gzip", "chunked, gzip", "chunked, chunked", "gzip\r\nTransfer-Encoding: chunked",
+                    "chunked\r\nTransfer-Encoding: chunked"):
+        stage.expect(400, "POST", "/shop/", b"0\r\n\r\n", headers={"Transfer-Encoding": codings})
+        with connect_http2(stage) as wire:
+            serve(CHUNKED.replace(b"chunked", codings.encode()) + b"0\r\n\r\n")
+            check_page(stage.call("GET", "/shop/", wire=wire), 502)
+
+
+def test_trailers_of_the_service_are_dropped_and_limited(stage):
+    trailer = b"A: " + b"b" * 6000 + b"\r\n"
+    with connect_http2(stage) as wire:
+        serve(CHUNKED + b"0\r\n" + trailer + b"\r\n")
+        assert "a" not in stage.expect(200, "GET", "/shop/", wire=wire).headers
+        serve(CHUNKED + b"0\r\n" + trailer * 2 + b"\r\n")
+        check_page(stage.call("GET", "/shop/", wire=wire), 502)
+
+
 def test_response(stage):
     for wire in both_protocols(stage):
         for status in (204, 303, 304, 410, 451):
