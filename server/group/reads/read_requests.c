@@ -7,7 +7,8 @@
  * Orders that have left memory are read from PostgreSQL after that: order_reads.h.
  *
  * A waiting read keeps its packed request and is unpacked again when its time has come: it needs no
- * lifetime for an unpacked one. At most NODE_READS_WAITING_MAX wait; more are BUSY.
+ * lifetime for an unpacked one. At most NODE_READS_WAITING_MAX wait; more are BUSY, or replace one
+ * that waits for a later index.
  *
  * Two heaps know which read is next: the one whose deadline comes first, and the one that waits for
  * the lowest index. So a tick and an apply cost the same however many wait. */
@@ -145,6 +146,20 @@ static void read_cb(struct replica_read *req, enum replica_status status)
     }
 }
 
+/* Any visitor can ask for an index that is never reached, so such reads must not keep out the others.
+ * The last entry of the heap is a leaf, and thus waits for one of the later indexes. */
+static bool make_room(struct read_requests *rr, uint64_t min_index)
+{
+    const struct timer_heap *h = &rr->by_index;
+    if (h->count == 0 || h->entries[h->count - 1].due <= min_index) {
+        return false;
+    }
+    struct read_wait *w = container_of(h->entries[h->count - 1].timer, struct read_wait, applied);
+    wait_refuse(w, HOLDFAST__STATUS__STATUS_BUSY, "too many reads are waiting");
+    wait_free(w);
+    return true;
+}
+
 void read_requests_take(struct read_requests *rr, struct requester *from,
                         const Holdfast__Request *request, const void *frame, size_t size,
                         struct arena *arena)
@@ -164,7 +179,7 @@ void read_requests_take(struct read_requests *rr, struct requester *from,
         respond(rr, from, request, arena);
         return;
     }
-    if (rr->count >= NODE_READS_WAITING_MAX) {
+    if (rr->count >= NODE_READS_WAITING_MAX && !make_room(rr, strong ? 0 : request->min_index)) {
         group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_BUSY,
                              "too many reads are waiting");
         return;

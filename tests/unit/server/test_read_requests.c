@@ -293,7 +293,7 @@ static void test_thousands_wait(void **state)
         ask_index(f, i, index[i], (uint32_t)patience_ms[i]);
     }
     assert_int_equal(f->answered, 0);
-    ask_index(f, NODE_READS_WAITING_MAX, 11, PATIENCE_MS);
+    ask_index(f, NODE_READS_WAITING_MAX, applied + 500, PATIENCE_MS);
     check_answer(f, NODE_READS_WAITING_MAX, HOLDFAST__STATUS__STATUS_BUSY);
 
     /* Two milliseconds for each index. */
@@ -309,6 +309,20 @@ static void test_thousands_wait(void **state)
                      in_time ? HOLDFAST__STATUS__STATUS_OK : HOLDFAST__STATUS__STATUS_TIMEOUT);
         assert_true(!in_time || f->answers[i].index == index[i]);
     }
+}
+
+static void test_an_earlier_index_replaces_a_later_one(void **state)
+{
+    struct fixture *f = *state;
+    for (size_t i = 0; i < NODE_READS_WAITING_MAX; i++) {
+        ask_index(f, i, 1000 + i, PATIENCE_MS);
+    }
+    ask_index(f, NODE_READS_WAITING_MAX, 11, PATIENCE_MS);
+    check_answer(f, NODE_READS_WAITING_MAX - 1, HOLDFAST__STATUS__STATUS_BUSY);
+    applied = 11;
+    read_requests_applied(f->reads);
+    check_answer(f, NODE_READS_WAITING_MAX, HOLDFAST__STATUS__STATUS_OK);
+    read_requests_end(f->reads);
 }
 
 /* Those that wait take no processor time from orders: with a look at each of them at each apply this
@@ -340,6 +354,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_the_end_refuses_all, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_who_has_gone_is_not_answered, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_thousands_wait, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_an_earlier_index_replaces_a_later_one, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_waiting_costs_nothing, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
