@@ -63,6 +63,7 @@ struct sale_copy {
     char id[ID_SIZE_MAX + 1];
     uint64_t window_ms; /* when it began */
     unsigned asked, asked_before;
+    bool exists; /* a node has shown this sale */
     bool reading;
     struct client_call call;
     uint64_t asked_ms;     /* when it was asked for the next copy, … */
@@ -272,6 +273,18 @@ static struct sale_copy *place_of(struct hot_sales *h, struct str id)
     return &h->copies[seen_by_place(id)];
 }
 
+/* Gives the place to another sale. False: it is in use. */
+static bool reassign(struct sale_copy *copy, struct str id, uint64_t now_ms)
+{
+    if (copy->reading || copy->waiters.count > 0) {
+        return false;
+    }
+    rendering_release(copy->now);
+    *copy = (struct sale_copy){.owner = copy->owner, .window_ms = now_ms};
+    CHECK(str_copy(copy->id, sizeof copy->id, id));
+    return true;
+}
+
 /* The place of a sale, if there is one for it. */
 static struct sale_copy *find(struct hot_sales *h, struct str id, uint64_t now_ms)
 {
@@ -280,12 +293,9 @@ static struct sale_copy *find(struct hot_sales *h, struct str id, uint64_t now_m
         catch_up(copy);
         return copy;
     }
-    if (copy->reading || copy->waiters.count > 0 || now_ms - copy->window_ms < 2 * WINDOW_MS) {
+    if (now_ms - copy->window_ms < 2 * WINDOW_MS || !reassign(copy, id, now_ms)) {
         return NULL;
     }
-    rendering_release(copy->now);
-    *copy = (struct sale_copy){.owner = h};
-    CHECK(str_copy(copy->id, sizeof copy->id, id));
     catch_up(copy);
     return copy;
 }
@@ -418,6 +428,15 @@ bool hot_sales_answer(struct exchange *x, void (*renewed)(struct exchange *x))
 }
 
 /* ---- what responses have shown ---- */
+
+void hot_sales_note_exists(struct hot_sales *h, struct str id)
+{
+    struct sale_copy *copy = place_of(h, id);
+    if (!copy->exists) {
+        copy->exists =
+            str_equal(str_from(copy->id), id) || reassign(copy, id, uv_now(h->gateway->http.loop));
+    }
+}
 
 void hot_sales_note_read(struct hot_sales *h, const Holdfast__Sale *s, uint64_t index)
 {

@@ -58,6 +58,9 @@ struct sale_now {
  * since, or a response of this gateway has contradicted it. */
 bool hot_sales_now(struct exchange *x, struct str sale, struct sale_now *out);
 
+/* A node has shown this sale, so it takes its place from an ID that a visitor may have invented. */
+void hot_sales_note_exists(struct hot_sales *h, struct str id);
+
 /* These record what a response shows: a sale that a node had at this log index, or the outcome of a write. A copy that is
  * older and disagrees no longer refuses orders. One that agrees still does, although the log moves on all the time. */
 void hot_sales_note_read(struct hot_sales *h, const Holdfast__Sale *s, uint64_t index);

@@ -186,6 +186,9 @@ static uint64_t newest_change(const Holdfast__Response *r)
 static void note_sale(struct exchange *x, const Holdfast__Sale *s, uint64_t index)
 {
     struct gateway *g = x->gateway;
+    if (x->read.what != HOLDFAST__REQUEST__BODY_LIST_SALES) {
+        hot_sales_note_exists(g->hot_sales, str_from(s->id));
+    }
     if (x->caller.role == ROLE_USER) {
         seen_by_note(&g->shared->sales_shown->seen_by, str_from(x->caller.name), index,
                      uv_now(g->http.loop));
