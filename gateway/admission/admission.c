@@ -11,6 +11,12 @@
 
 #define AT_ONCE_SLOTS (1u << 20) /* of each worker; half of them can be used */
 
+enum step {
+    STEP_ANNOUNCE, /* limits are checked, but do not count the request */
+    STEP_ENTER,
+    STEP_SALE, /* only the limits of one sale apply */
+};
+
 struct admission_shared {
     uint64_t seed;
     unsigned workers;
@@ -67,6 +73,7 @@ void admission_init(struct admission *a, struct admission_shared *shared, unsign
 {
     CHECK(worker < shared->workers);
     tally_init(&a->clients);
+    tally_init(&a->arriving);
     a->shared = shared;
     a->at_once = &shared->at_once[worker];
     a->seed = shared->seed;
@@ -75,6 +82,7 @@ void admission_init(struct admission *a, struct admission_shared *shared, unsign
 void admission_close(struct admission *a)
 {
     tally_close(&a->clients);
+    tally_close(&a->arriving);
 }
 
 void admission_set_limits(struct admission *a, const struct limit *limits, size_t count)
@@ -109,9 +117,11 @@ static uint64_t subject_of(const struct limit *l, const struct admission_ticket 
     CHECK_UNREACHABLE();
 }
 
-/* The name of a subject under this limit. */
-static uint64_t name_under(const struct admission *a, const struct limit *l, uint64_t subject)
+/* The name under which this limit counts the request. */
+static uint64_t name_under(const struct admission *a, const struct limit *l,
+                           const struct admission_ticket *t)
 {
+    uint64_t subject = t->is_anonymous ? ~subject_of(l, t) : subject_of(l, t);
     return XXH3_64bits_withSeed(l->text, strlen(l->text), a->seed ^ subject);
 }
 
@@ -148,7 +158,7 @@ static enum admission_verdict refuse(struct admission *a, struct admission_ticke
 static enum admission_verdict put_off(struct admission *a, struct admission_ticket *t,
                                       const struct limit *l, uint64_t now_ns)
 {
-    uint64_t name = name_under(a, l, subject_of(l, t));
+    uint64_t name = name_under(a, l, t);
     struct rate_state state = rates_look(a->shared->rates, name, &l->rate, now_ns);
     if (l->subject != LIMIT_USER) {
         state.wait_ns = rates_put_off(a->shared->rates, name, &l->rate, now_ns);
@@ -172,7 +182,7 @@ static bool is_full(const struct admission *a, const struct match *m, size_t nam
 }
 
 /* With the lock. All limits are asked before any counts the request. */
-static enum admission_verdict enter_matches(struct admission *a, struct admission_ticket *t,
+static enum admission_verdict check_matches(struct admission *a, struct admission_ticket *t,
                                             const struct match *matches, size_t count,
                                             uint64_t now_ns)
 {
@@ -189,9 +199,14 @@ static enum admission_verdict enter_matches(struct admission *a, struct admissio
             too_fast = l;
         }
     }
-    if (too_fast != NULL) {
-        return put_off(a, t, too_fast, now_ns);
-    }
+    return too_fast != NULL ? put_off(a, t, too_fast, now_ns) : ADMISSION_GRANTED;
+}
+
+/* With the lock. */
+static void count_matches(struct admission *a, struct admission_ticket *t,
+                          const struct match *matches, size_t count, uint64_t now_ns)
+{
+    struct rates *rates = a->shared->rates;
     for (const struct match *m = matches; m < matches + count; m++) {
         const struct limit *l = m->limit;
         if (l->at_once != 0) {
@@ -203,27 +218,30 @@ static enum admission_verdict enter_matches(struct admission *a, struct admissio
             note_nearest(t, l, &state);
         }
     }
-    return ADMISSION_GRANTED;
 }
 
 static enum admission_verdict enter_limits(struct admission *a, struct admission_ticket *t,
-                                           struct str sale, bool sale_only, uint64_t now_ns)
+                                           struct str sale, enum step step, uint64_t now_ns)
 {
     struct match matches[LIMITS_MAX];
     size_t count = 0;
     for (const struct limit *l = a->limits; l < a->limits + a->limits_count; l++) {
-        if (applies(l, t, sale, sale_only)) {
-            matches[count++] = (struct match){l, name_under(a, l, subject_of(l, t))};
+        if (applies(l, t, sale, step == STEP_SALE)) {
+            matches[count++] = (struct match){l, name_under(a, l, t)};
         }
     }
     if (count == 0) {
         return ADMISSION_GRANTED;
     }
     (void)shared_lock_take(&a->shared->lock);
-    enum admission_verdict verdict = enter_matches(a, t, matches, count, now_ns);
+    enum admission_verdict verdict = check_matches(a, t, matches, count, now_ns);
+    bool counts = verdict == ADMISSION_GRANTED && step != STEP_ANNOUNCE;
+    if (counts) {
+        count_matches(a, t, matches, count, now_ns);
+    }
     shared_lock_release(&a->shared->lock);
     /* The names are kept, because the limits may be others when the request leaves. */
-    for (size_t i = 0; verdict == ADMISSION_GRANTED && i < count; i++) {
+    for (size_t i = 0; counts && i < count; i++) {
         if (matches[i].limit->at_once != 0) {
             t->counted = check_realloc(t->counted, (t->counted_count + 1) * sizeof *t->counted);
             t->counted[t->counted_count++] = matches[i].name;
@@ -250,41 +268,93 @@ static void leave_limits(struct admission *a, struct admission_ticket *t)
 static uint64_t client_of(const struct admission_ticket *t)
 {
     uint64_t name = t->caller != 0 ? t->caller : t->address;
-    return name + (uint64_t)t->class * 0x9E3779B97F4A7C15ull;
+    return (t->is_anonymous ? ~name : name) + (uint64_t)t->class * 0x9E3779B97F4A7C15ull;
+}
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* The places that count as free for this request. What is left for anonymous requests counts twice, so that their
+ * first class gets half of all places like any other, and each further class still finds some. */
+static uint64_t free_places(const struct admission *a, const struct admission_ticket *t)
+{
+    uint64_t free = a->places > a->count ? a->places - a->count : 0;
+    if (!t->is_anonymous) {
+        return free;
+    }
+    if (a->class_places[t->class] != 0 && !t->is_stream) {
+        free = smaller(free, a->class_places[t->class]);
+    }
+    uint64_t anonymous_max = smaller(a->places - a->places / 4, ADMISSION_ANONYMOUS_MAX);
+    return smaller(free, 2 * (anonymous_max - a->anonymous_count));
 }
 
 /* How many places this client may hold in the class of the request; 0: the class has none left. */
 static uint64_t share_of(const struct admission *a, const struct admission_ticket *t)
 {
-    uint64_t free = a->places > a->count ? a->places - a->count : 0;
-    if (t->class == CLASS_SERVICE) {
+    uint64_t free = free_places(a, t);
+    if (t->class == CLASS_SERVICE && !t->is_anonymous) {
         return free;
     }
-    if (a->class_places[t->class] != 0 && free > a->class_places[t->class]) {
-        free = a->class_places[t->class];
+    uint64_t anonymous = a->anonymous_class_count[t->class];
+    uint64_t taken = t->is_anonymous ? anonymous : a->class_count[t->class] - anonymous;
+    if (free <= taken) {
+        return 0;
     }
-    uint64_t taken = a->class_count[t->class];
-    bool is_key = t->caller != 0 && !t->is_user;
-    return free <= taken ? 0 : is_key ? free : free - taken;
+    if (t->caller != 0 && !t->is_user) {
+        return free;
+    }
+    /* The last places go to one client each. Otherwise seven clients could take a thousand. */
+    return free - taken < free / 5 ? 1 : free - taken;
 }
 
-enum admission_verdict admission_enter(struct admission *a, struct admission_ticket *t,
-                                       struct str sale, uint64_t now_ns)
+static enum admission_verdict decide(struct admission *a, struct admission_ticket *t,
+                                     struct str sale, enum step step, uint64_t now_ns)
 {
     t->limit = NULL;
     uint64_t share = share_of(a, t);
     if (share == 0) {
         return refuse(a, t, ADMISSION_CLASS_FULL, NULL, (struct rate_state){0});
     }
-    if (tally_count(&a->clients, client_of(t)) >= share) {
+    if (tally_count(step == STEP_ANNOUNCE ? &a->arriving : &a->clients, client_of(t)) >= share) {
         return refuse(a, t, ADMISSION_CLIENT_FULL, NULL, (struct rate_state){0});
     }
     t->generation = a->generation;
-    enum admission_verdict verdict = enter_limits(a, t, sale, false, now_ns);
+    return enter_limits(a, t, sale, step, now_ns);
+}
+
+enum admission_verdict admission_announce(struct admission *a, struct admission_ticket *t,
+                                          struct str sale, uint64_t now_ns)
+{
+    enum admission_verdict verdict = decide(a, t, sale, STEP_ANNOUNCE, now_ns);
+    if (verdict == ADMISSION_GRANTED) {
+        t->announced = true;
+        tally_add(&a->arriving, client_of(t));
+    }
+    return verdict;
+}
+
+static void end_arrival(struct admission *a, struct admission_ticket *t)
+{
+    if (t->announced) {
+        t->announced = false;
+        tally_remove(&a->arriving, client_of(t));
+    }
+}
+
+enum admission_verdict admission_enter(struct admission *a, struct admission_ticket *t,
+                                       struct str sale, uint64_t now_ns)
+{
+    end_arrival(a, t);
+    enum admission_verdict verdict = decide(a, t, sale, STEP_ENTER, now_ns);
     if (verdict == ADMISSION_GRANTED) {
         t->entered = true;
         a->count++;
         a->class_count[t->class]++;
+        a->anonymous_count += t->is_anonymous;
+        a->anonymous_class_count[t->class] += t->is_anonymous;
         tally_add(&a->clients, client_of(t));
     }
     return verdict;
@@ -293,18 +363,21 @@ enum admission_verdict admission_enter(struct admission *a, struct admission_tic
 enum admission_verdict admission_enter_sale(struct admission *a, struct admission_ticket *t,
                                             struct str sale, uint64_t now_ns)
 {
-    return t->generation == a->generation ? enter_limits(a, t, sale, true, now_ns)
+    return t->generation == a->generation ? enter_limits(a, t, sale, STEP_SALE, now_ns)
                                           : ADMISSION_GRANTED;
 }
 
 void admission_leave(struct admission *a, struct admission_ticket *t)
 {
+    end_arrival(a, t);
     if (!t->entered) {
         return;
     }
     t->entered = false;
     a->count--;
     a->class_count[t->class]--;
+    a->anonymous_count -= t->is_anonymous;
+    a->anonymous_class_count[t->class] -= t->is_anonymous;
     tally_remove(&a->clients, client_of(t));
     if (t->counted != NULL) {
         leave_limits(a, t);

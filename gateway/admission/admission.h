@@ -5,10 +5,14 @@
  * somebody who has little finds room. API keys are the shop's own programs, and may use up what a class has.
  * A client is whoever has authenticated, else an address. Limits are what an operator adds.
  *
+ * Anonymous requests are counted apart from the others, in every class and under every limit, and together they
+ * leave a quarter of the places. A request whose body is still arriving counts only against its own client.
+ *
  * Workers count limits together, in shared memory. Each has its own places and shares them out by itself, so a request
  * that meets no limit touches nothing shared.
  *
- * Happy path: admission_enter when the head of a request is there → it runs → admission_leave.
+ * Happy path: admission_announce if a body follows the head → admission_enter when the request is complete →
+ * it runs → admission_leave.
  *
  * Knows no route and no HTTP: routes are numbers, names are hashes. */
 #ifndef GATEWAY_ADMISSION_H
@@ -16,6 +20,8 @@
 
 #include "gateway/admission/limits.h"
 #include "gateway/admission/tally.h"
+
+#define ADMISSION_ANONYMOUS_MAX 12288 /* places, however many the worker has */
 
 enum admission_verdict {
     ADMISSION_GRANTED,
@@ -30,28 +36,32 @@ struct admission_ticket {
     /* set by the caller */
     enum request_class class;
     int route;
-    uint64_t address; /* admission_name of it */
-    uint64_t caller;  /* admission_name of it; 0: nobody has authenticated */
-    bool is_user;     /* caller is a user, not an API key */
+    uint64_t address;  /* admission_name of it */
+    uint64_t caller;   /* admission_name of it; 0: nobody has authenticated */
+    bool is_user;      /* caller is a user, not an API key */
+    bool is_anonymous; /* its sender has shown no token, key or signature */
+    bool is_stream;    /* class_places does not apply, because streams have a limit of their own */
     /* what admission says */
     const struct limit *limit; /* that refused, or is nearest to do so; NULL: none */
     struct rate_state state;   /* of limit, if it has a rate */
     /* its own */
-    bool entered;
+    bool announced, entered;
     unsigned generation;
     unsigned counted_count;
     uint64_t *counted; /* the names under which at-once limits count it */
 };
 
 struct admission {
-    uint64_t places;                /* of this worker; set by the owner */
-    uint64_t class_places[CLASSES]; /* a further limit for a class, or 0; set by the owner */
+    uint64_t places; /* of this worker; set by the owner */
+    uint64_t
+        class_places[CLASSES]; /* a further limit for anonymous requests, or 0; set by the owner */
     /* for the owner to read */
     uint64_t count, class_count[CLASSES];
     uint64_t refused[ADMISSION_VERDICTS];
     /* private */
     uint64_t seed;
-    struct tally clients;
+    uint64_t anonymous_count, anonymous_class_count[CLASSES];
+    struct tally clients, arriving;
     struct admission_shared *shared;
     struct tally *at_once; /* this worker's, in shared */
     struct limit limits[LIMITS_MAX];
@@ -74,6 +84,10 @@ void admission_set_limits(struct admission *a, const struct limit *limits, size_
 /* The hash by which a client is known. Never 0. kind keeps addresses, users and keys apart. */
 uint64_t admission_name(const struct admission *a, unsigned kind, const void *name, size_t size);
 
+/* Whether the request's body is worth reading. It takes no place and nothing of a limit, but
+ * admission_leave is due. */
+enum admission_verdict admission_announce(struct admission *a, struct admission_ticket *t,
+                                          struct str sale, uint64_t now_ns);
 /* Whether the request may run; sale: "" when it is of none, or not known yet. Refused: nothing is
  * counted, and admission_leave does nothing. */
 enum admission_verdict admission_enter(struct admission *a, struct admission_ticket *t,

@@ -12,6 +12,7 @@
 #include "gateway/api/monitor/metrics.h"
 #include "gateway/api/monitor/order_history.h"
 #include "gateway/api/monitor/trace.h"
+#include "gateway/api/request/admit.h"
 #include "gateway/api/request/redirect.h"
 #include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
@@ -107,6 +108,7 @@ static void message_complete(struct http_exchange *http)
         return;
     }
     if (exchange_is_forwarded(x)) {
+        admit_request(x);
         forward_run(x);
         return;
     }

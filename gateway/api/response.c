@@ -73,6 +73,16 @@ static void count_answer(const struct exchange *x)
     s->answer_size = size > s->answer_size ? size : s->answer_size - (s->answer_size - size) / 16;
 }
 
+/* Without a token, a client cannot keep a slot by leaving its response unread. The response counts
+ * against buffers-max instead. */
+static void end_answer(struct exchange *x)
+{
+    if (x->ticket.caller == 0 && !x->http.has_more) {
+        admission_leave(&x->gateway->admission, &x->ticket);
+    }
+    http_answer_end(&x->http);
+}
+
 void response_send(struct exchange *x, int status)
 {
     struct gateway *g = x->gateway;
@@ -86,7 +96,7 @@ void response_send(struct exchange *x, int status)
     count_answer(x);
     change_log_answer(x, status);
     access_log_answer(g->access_log, x, status);
-    http_answer_end(&x->http);
+    end_answer(x);
 }
 
 void response_send_forwarded(struct exchange *x, int status)
@@ -97,7 +107,7 @@ void response_send_forwarded(struct exchange *x, int status)
     http_answer_begin(&x->http, status, STR_LITERAL(""));
     count_answer(x);
     access_log_answer(x->gateway->access_log, x, status);
-    http_answer_end(&x->http);
+    end_answer(x);
 }
 
 void response_send_events(struct exchange *x)

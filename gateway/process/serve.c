@@ -140,12 +140,16 @@ int serve_start(struct gateway *g, bool replacement)
     g->admission.places = share.requests;
     g->admission.class_places[CLASS_FORWARD] = share.forwards;
     g->admission.class_places[CLASS_FORWARD_EVENTS] = share.forward_events;
+    /* A long poll keeps its connection, and event streams can already keep half of them. */
+    g->admission.class_places[CLASS_WAITS] = (share.connections + 3) / 4;
     g->http.loop = uv_default_loop();
     g->http.limits = given.http;
     g->http.limits.connections_max = share.connections;
     g->http.limits.buffers_max = share.buffers_size;
-    /* One request of each connection may be on its way in, or be answered with a refusal. */
-    g->http.limits.requests_max = share.requests + share.connections;
+    /* Requests without a slot count against the buffers. Those must run out first, even with the
+     * responses that are not charged yet, because this limit would refuse everybody alike. */
+    g->http.limits.requests_max =
+        share.requests + share.connections + 2 * share.buffers_size / sizeof(struct exchange);
     gateway_start(g);
     for (struct listener *l = g->listeners; l < g->listeners + LISTENERS; l++) {
         l->reserve = (unsigned)shares_divide(l->reserve, l->reserve > 0, g->worker, g->workers);

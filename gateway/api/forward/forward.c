@@ -14,9 +14,10 @@
 #define PREFIX_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/"
 #define LOOKUP_VALID_MS   1000 /* a restarted container may have another address */
 /* Of buffers-max. Other requests may use half of it for their bodies, so they still find room.
- * Likewise, uploads leave room for forms and webhooks. */
-#define BODIES_PART  3
-#define UPLOADS_PART 4
+ * Likewise, uploads leave room for forms, and forms for webhooks. */
+#define UPLOADS_PERCENT 25
+#define FORMS_PERCENT   30
+#define EVENTS_PERCENT  33
 
 /* ---- the rule ---- */
 
@@ -177,11 +178,18 @@ static void call_service(struct exchange *x)
     }
 }
 
+static unsigned bodies_percent(const struct exchange *x)
+{
+    if (x->http.request.body.len > HTTP_BODY_SIZE_MAX) {
+        return UPLOADS_PERCENT;
+    }
+    return x->ticket.class == CLASS_FORWARD_EVENTS ? EVENTS_PERCENT : FORMS_PERCENT;
+}
+
 void forward_run(struct exchange *x)
 {
     struct http_server *s = x->http.server;
     const struct http_request *r = &x->http.request;
-    unsigned part = r->body.len > HTTP_BODY_SIZE_MAX ? UPLOADS_PART : BODIES_PART;
     if (x->refusal != PROBLEM_NONE) {
         x->problem = x->refusal;
         forward_page_send(x, problem_info(x->refusal)->status);
@@ -189,7 +197,8 @@ void forward_run(struct exchange *x)
         problem_send(x, PROBLEM_HEADERS_TOO_LARGE, "header:Connection",
                      "Connection names too many fields.");
     } else if (r->body.len > HTTP_BODY_INLINE &&
-               s->bodies_size + r->content.capacity > s->limits.buffers_max / part) {
+               s->bodies_size + r->content.capacity >
+                   s->limits.buffers_max * bodies_percent(x) / 100) {
         s->buffers_shed++;
         forward_page_send(x, 503);
     } else {

@@ -1,10 +1,12 @@
 /* Owns: which class a request is of, who its client is, and how a refusal is worded.
  *
- * Happy path: route_check → admit_request → the handler; the end of the exchange gives the place back. */
+ * Happy path: admit_head → the body arrives → admit_request → the handler. The end of the exchange gives the place
+ * back, or the response if the request has no token. */
 #include "gateway/api/request/admit.h"
 
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "base/config/options.h"
 #include "base/log.h"
 #include "gateway/admission/forwarded.h"
@@ -13,6 +15,8 @@
 #include "gateway/api/response.h"
 
 #define AGAIN_AFTER_MS 1000 /* when a place will be free, nobody knows */
+
+_Static_assert(ADMISSION_ANONYMOUS_MAX < CLIENT_CALLS_MAX, "node reads are left for buyers");
 
 static bool is_probe(const struct route *r)
 {
@@ -68,25 +72,65 @@ static enum problem problem_of(enum admission_verdict v)
     return problems[v];
 }
 
-bool admit_request(struct exchange *x)
+static struct str sale_in_path(const struct exchange *x)
 {
-    struct str sale = {"", 0};
-    bool names_sale = strncmp(x->route->pattern, "/v1/sales/{sale}", 16) == 0;
-    x->ticket.class = class_of(x);
-    x->ticket.route = (int)route_number(x->route);
-    identify(x);
-    enum admission_verdict v = admission_enter(
-        &x->gateway->admission, &x->ticket, names_sale ? x->params[0] : sale, x->http.started_ns);
-    return v == ADMISSION_GRANTED || route_refuse(x, problem_of(v), NULL, NULL);
+    bool names_sale = x->route != NULL && strncmp(x->route->pattern, "/v1/sales/{sale}", 16) == 0;
+    return names_sale ? x->params[0] : STR_LITERAL("");
 }
 
-void admit_forwarded(struct exchange *x, bool is_event)
+static bool is_payment_event(const struct exchange *x)
+{
+    return x->route != NULL && x->route->handle == payments_event;
+}
+
+/* The head of a real webhook looks like a forged one, so none is refused before it is complete. */
+static void announce(struct exchange *x)
+{
+    const struct http_request *r = &x->http.request;
+    bool is_webhook = is_payment_event(x) || x->ticket.class == CLASS_FORWARD_EVENTS;
+    if ((r->chunked || r->content_length > 0) && !is_webhook) {
+        x->refusal = problem_of(
+            admission_announce(&x->gateway->admission, &x->ticket, sale_in_path(x), uv_hrtime()));
+    }
+}
+
+void admit_head(struct exchange *x)
+{
+    /* Probes and metrics are answered immediately, so they cannot keep a slot. */
+    bool is_monitoring = (x->route->listeners & 1u << LISTENER_MONITORING) != 0;
+    x->ticket.class = class_of(x);
+    x->ticket.route = (int)route_number(x->route);
+    x->ticket.is_anonymous = x->caller.role == ROLE_ANYONE && !is_monitoring;
+    x->ticket.is_stream = x->route->handle == sales_events;
+    identify(x);
+    announce(x);
+}
+
+void admit_forwarded_head(struct exchange *x, bool is_event)
 {
     x->ticket.class = is_event ? CLASS_FORWARD_EVENTS : CLASS_FORWARD;
     x->ticket.route = (int)ROUTE_NUMBER_FORWARD;
+    x->ticket.is_anonymous = true;
     identify(x);
-    x->refusal = problem_of(
-        admission_enter(&x->gateway->admission, &x->ticket, STR_LITERAL(""), x->http.started_ns));
+    announce(x);
+}
+
+void admit_request(struct exchange *x)
+{
+    struct gateway *g = x->gateway;
+    const struct http_request *r = &x->http.request;
+    if (x->refusal != PROBLEM_NONE) {
+        return;
+    }
+    if (is_payment_event(
+            x)) { /* this only decides how it counts; its handler refuses a forged one */
+        enum webhook_result signature = webhook_verify(
+            &g->payment_secrets, r->fields[FIELD_WEBHOOK_ID], r->fields[FIELD_WEBHOOK_TIMESTAMP],
+            r->fields[FIELD_WEBHOOK_SIGNATURE], r->body, clock_wall_ms() / 1000);
+        x->ticket.is_anonymous = signature != WEBHOOK_OK;
+    }
+    x->refusal =
+        problem_of(admission_enter(&g->admission, &x->ticket, sale_in_path(x), uv_hrtime()));
 }
 
 void admit_answer_refusal(struct exchange *x)
@@ -111,7 +155,7 @@ void admit_answer_refusal(struct exchange *x)
 bool admit_sale(struct exchange *x, struct str sale)
 {
     struct admission *a = &x->gateway->admission;
-    enum admission_verdict v = admission_enter_sale(a, &x->ticket, sale, x->http.started_ns);
+    enum admission_verdict v = admission_enter_sale(a, &x->ticket, sale, uv_hrtime());
     if (v == ADMISSION_GRANTED) {
         return true;
     }

@@ -4,14 +4,16 @@
 
 #include "gateway/api/exchange.h"
 
-/* The head is read, and nothing is wrong with it. Returns false after setting x->refusal. */
-bool admit_request(struct exchange *x);
-/* The same for a request that is to be forwarded. It sets x->refusal if it refuses. */
-void admit_forwarded(struct exchange *x, bool is_event);
+/* The head is read, and nothing is wrong with it. Sets x->refusal if the body is not worth reading. */
+void admit_head(struct exchange *x);
+/* The same for a request that is to be forwarded. */
+void admit_forwarded_head(struct exchange *x, bool is_event);
+/* The request is complete. Unless it is refused already, it gets a slot, or x->refusal is set. */
+void admit_request(struct exchange *x);
 /* The body has named the sale. Returns false after answering. */
 bool admit_sale(struct exchange *x, struct str sale);
 
-/* Answers a refusal of admit_request. */
+/* Answers a refusal of admit_head or admit_request. */
 void admit_answer_refusal(struct exchange *x);
 
 struct option_list;

@@ -129,7 +129,7 @@ static void check_forwarded(struct exchange *x, struct str path)
     /* The service gets the path and the query, also of an absolute URL. */
     r->target = (struct str){path.ptr, (uint32_t)(r->target.ptr + r->target.len - path.ptr)};
     r->body_limit = FORWARD_BODY_SIZE_MAX;
-    admit_forwarded(x, forward_is_event(&x->gateway->forward.rule, path));
+    admit_forwarded_head(x, forward_is_event(&x->gateway->forward.rule, path));
 }
 
 void route_check(struct exchange *x)
@@ -162,7 +162,7 @@ void route_check(struct exchange *x)
         return;
     }
     x->http.answer_size = answer_size(x);
-    admit_request(x);
+    admit_head(x);
 }
 
 /* The methods of the path, as Allow lists them. */
@@ -182,6 +182,7 @@ static struct str list_allowed(const struct exchange *x, char *buffer, size_t si
 void route_run(struct exchange *x)
 {
     route_settle_content_type(x);
+    admit_request(x);
     if (x->refusal != PROBLEM_NONE) {
         if (x->refusal == PROBLEM_METHOD_NOT_ALLOWED) {
             char methods[96];

@@ -325,6 +325,30 @@ def test_a_hanging_service_leaves_room_for_orders_and_events(stage):
     wait_until_released(stage)
 
 
+def test_incomplete_streams_leave_room_for_orders_and_events(stage):
+    stage.restart("--requests-max", "16", "--connections-max", "16")
+    with connect_http2(stage) as wire:
+        for path in ("/shop/events/stripe", "/v1/payments/events") * 45:
+            wire.begin("POST", path, [("content-type", "application/json")], has_body=True)
+        assert stage.place("S", "shared", "shared", wire=wire).status == 201
+        serve()
+        stage.expect(200, "POST", "/shop/events/stripe", {}, wire=wire)
+
+
+def test_forms_leave_memory_for_events(stage):
+    stage.restart("--buffers-max", "8MiB")
+    with contextlib.ExitStack() as stack:
+        calls = []
+        for body in [CONTENT[:2 * MIB]] + [CONTENT[:65536]] * 6:
+            stack.enter_context(stage.connect("public")).send(stage.request_bytes("POST", "/shop/", body))
+            calls.append(Call())
+        check_page(stage.call("POST", "/shop/", CONTENT[:65536]), 503)
+        serve()
+        stage.expect(200, "POST", "/shop/events/stripe", CONTENT[:65536])
+        for call in calls:
+            call.respond()
+
+
 def test_a_silent_service_times_out(stage):
     stage.restart("--wait", "1s", "--wait-max", "1s")
     with stage.connect("public") as wire:

@@ -62,6 +62,9 @@ test('openapi_sale', find_program('/usr/bin/python3'),
 test('gateway_one', find_program('python3'), args: [files('gateway_one.py'), holdfast_gateway, holdfastd, fake_node],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, fake_node])
 
+test('gateway_anonymous', find_program('python3'), args: [files('gateway_anonymous.py'), holdfast_gateway, holdfastd],
+  suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
+
 test('gateway_port', find_program('python3'), args: [files('gateway_port.py'), holdfast_gateway, holdfastd],
   suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
 

@@ -191,6 +191,31 @@ static void test_classes_leave_room(void **state)
     assert_int_equal(admission_enter(a, &probe, ANY_SALE, 1), ADMISSION_GRANTED);
 }
 
+static void test_anonymous_requests_leave_a_quarter(void **state)
+{
+    struct admission *a = *state;
+    uint64_t client = 0;
+    for (int class = 0; class < CLASSES; class ++) {
+        struct admission_ticket t;
+        do {
+            t = ticket((enum request_class) class, ++client, 0);
+            t.is_anonymous = true;
+        } while (admission_enter(a, &t, ANY_SALE, 1) == ADMISSION_GRANTED);
+    }
+    assert_int_equal(a->class_count[CLASS_ORDERS], 500);
+    assert_int_equal(a->count, 750);
+    assert_int_equal(fill(a, CLASS_ORDERS, 1, 2), 125);
+}
+
+static void test_a_few_clients_cannot_fill_a_class(void **state)
+{
+    uint64_t clients = 0;
+    while (fill(*state, CLASS_FORWARD, clients + 1, 0) > 0) {
+        clients++;
+    }
+    assert_in_range(clients, 50, 60);
+}
+
 static void test_rate(void **state)
 {
     struct admission *a = *state;
@@ -415,6 +440,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_each_is_told_a_time_with_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_impatient_push_nobody_back, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_sale_and_at_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_anonymous_requests_leave_a_quarter, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_few_clients_cannot_fill_a_class, set_up, tear_down),
         cmocka_unit_test(test_tally),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
