@@ -42,6 +42,9 @@ libnghttp2 = dependency('libnghttp2', version: '>=1.52')
 if cc.has_function('nghttp2_option_set_stream_reset_rate_limit', dependencies: libnghttp2) # 1.57, or backported
   libnghttp2 = declare_dependency(dependencies: libnghttp2, compile_args: '-DHAVE_NGHTTP2_RESET_LIMIT')
 endif
+if cc.has_function('nghttp2_option_set_max_continuations', dependencies: libnghttp2) # 1.61, or backported
+  libnghttp2 = declare_dependency(dependencies: libnghttp2, compile_args: '-DHAVE_NGHTTP2_CONTINUATION_LIMIT')
+endif
 liburing = dependency('liburing', version: '>=2.3')
 libsodium = dependency('libsodium')
 libcrypto = dependency('libcrypto', version: '>=3.0')

@@ -178,6 +178,11 @@ static bool sends_proxy_header(const struct listener *l,
                             address);
 }
 
+static bool is_trusted_proxy(struct http_server *s, const uint8_t address[static PEER_ADDRESS_SIZE])
+{
+    return networks_contain(&container_of(s, struct gateway, http)->trusted_proxies, address);
+}
+
 /* The certificate rarely names the loopback address, and what stays on the host needs no encryption. */
 static bool admits_plain(const struct listener *l, const uint8_t address[static PEER_ADDRESS_SIZE])
 {
@@ -194,6 +199,7 @@ static const struct http_callbacks callbacks = {
     .end = end,
     .closed = closed,
     .sends_proxy_header = sends_proxy_header,
+    .is_trusted_proxy = is_trusted_proxy,
     .admits_plain = admits_plain,
     .part_sent = forward_call_part_sent,
     .stream_opened = sale_events_opened,

@@ -42,7 +42,7 @@ bool budget_admits_body(const struct http_exchange *x);
 void budget_charge_body(struct http_exchange *x);
 void budget_release_body(struct http_exchange *x);
 
-/* If the budget is exceeded, evicts the largest connections of the clients that hold the most. */
+/* If the budget is exceeded, evicts the largest streams and connections of the clients that hold the most. */
 void budget_enforce(struct http_server *s);
 
 #endif

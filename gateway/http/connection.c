@@ -296,7 +296,14 @@ static void refuse_for_memory(struct http_exchange *x)
 {
     http_request_discard_body(&x->request);
     x->server->buffers_shed++;
-    x->server->callbacks->refuse(x, 503, NULL, "The request was not executed. Try again later.");
+    x->server->callbacks->refuse(x, 503, NULL, HTTP_NO_MEMORY);
+}
+
+bool connection_is_shared(const struct connection *c)
+{
+    const struct http_callbacks *owner = c->server->callbacks;
+    return c->http2 != NULL && owner->is_trusted_proxy != NULL &&
+           owner->is_trusted_proxy(c->server, c->address);
 }
 
 void connection_evict(struct connection *c)

@@ -114,6 +114,8 @@ void connections_close(struct http_server *s);
 /* ---- between the connection's files and budget.c ---- */
 
 void connection_close(struct connection *c, enum http_end why);
+/* Whether it carries concurrent requests of a proxy's clients, so that none of them may end it. */
+bool connection_is_shared(const struct connection *c);
 /* Frees what the connection is charged for: refuses the request that is being read, or closes. */
 void connection_evict(struct connection *c);
 /* Writes a few constant bytes as far as the socket takes them now. No answer may be waiting. */

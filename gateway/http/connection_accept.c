@@ -9,29 +9,13 @@
 #include "gateway/http/listener.h"
 #include "gateway/http/proxy_header.h"
 
-#define IDLE_SEARCH_MAX 16 /* connections looked at for one that can make room */
-
-/* The oldest idle connection of a client that has as many as the newcomer had; NULL: none of the first ones. */
-static struct connection *find_idle(const struct http_server *s, unsigned others)
-{
-    struct connection *c = s->waits[WAIT_IDLE].first;
-    for (unsigned i = 0; i < IDLE_SEARCH_MAX && c != NULL && peers_connections(c) < others; i++) {
-        c = c->wait_next;
-    }
-    return c != NULL && peers_connections(c) >= others ? c : NULL;
-}
-
 /* All places are taken: closes another connection, or else this one, which is refused with a word.
  * Returns whether it stays. */
 static bool make_room(struct connection *c)
 {
     struct http_server *s = c->server;
     static struct log_repeat repeat;
-    unsigned others = peers_connections(c) - 1;
     struct connection *victim = peers_choose_victim(s->peers, c);
-    if (victim == NULL) { /* who has most uses them all: streams, for example */
-        victim = find_idle(s, others);
-    }
     log_repeated(&repeat, LOG_LEVEL_WARN,
                  "connections-max is reached: %s connections=%llu listener=%s",
                  victim != NULL ? "idle connections are closed to make room for new ones"

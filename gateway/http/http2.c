@@ -9,10 +9,12 @@
  *   charged to the budget, as are responses that wait for a window.
  * - Floods. Each frame costs a credit, and only completed responses, bodies and time earn
  *   credits. One rule thus covers resets, PING, SETTINGS, CONTINUATION, empty frames and whatever
- *   else costs CPU time without reaching a request limit.
+ *   else costs CPU time without reaching a request limit. A trusted proxy cannot run out, because
+ *   any of its clients can make it send frames.
  * - Slow streams. They end alone, because the connection may be a proxy's that carries others.
  * - The process ends. A client that has sent a request gets a GOAWAY that only asks for no new streams,
  *   and the final one follows when streams that were on their way have arrived (RFC 9113 §6.8). */
+#include <arpa/inet.h>
 #include <malloc.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -28,7 +30,8 @@
 /* Clients open so many before they have read the settings: RFC 9113 §6.5.2. */
 #define STREAMS_MIN 100
 
-#define FRAME_LENGTH_SIZE 3     /* at the beginning of a frame's header */
+#define FRAME_LENGTH_SIZE 3 /* at the beginning of a frame's header */
+#define SETTING_ID_SIZE   2
 #define FRAME_BUFFER_SIZE 16384 /* at least, of the one that a session allocates for sending */
 
 #define CREDITS_BASE         1000 /* the most that a client can have, plus those for its streams */
@@ -107,7 +110,7 @@ static int64_t credits_max(const struct http2 *h)
     return CREDITS_BASE + CREDITS_PER_STREAM * (int64_t)streams_max(h->connection->server);
 }
 
-static void earn(struct http2 *h, uint64_t credits)
+void http2_earn(struct http2 *h, uint64_t credits)
 {
     int64_t sum = h->credits + (int64_t)credits;
     h->credits = sum < credits_max(h) ? sum : credits_max(h);
@@ -115,20 +118,14 @@ static void earn(struct http2 *h, uint64_t credits)
 
 void http2_credit_content(struct http2 *h, size_t size)
 {
-    earn(h, size / CREDIT_CONTENT_SIZE);
+    http2_earn(h, size / CREDIT_CONTENT_SIZE);
 }
 
 static void credit_time(struct http2 *h)
 {
     uint64_t credits = (http2_now_ms(h) - h->credited_ms) / CREDIT_MS;
     h->credited_ms += credits * CREDIT_MS;
-    earn(h, credits);
-}
-
-bool http2_spend(struct http2 *h, size_t credits)
-{
-    h->credits -= (int64_t)credits;
-    return h->credits >= 0;
+    http2_earn(h, credits);
 }
 
 /* Returns how many of these bytes belong to the frame that is arriving, and charges a new one its
@@ -139,7 +136,9 @@ static size_t measure_frame(struct http2 *h, const uint8_t *data, size_t size)
     size_t at = 0;
     if (f->header_size == HTTP2_FRAME_HEADER_SIZE && f->payload_left == 0) {
         f->header_size = 0;
-        h->credits--;
+        if (h->credits > 0 || !connection_is_shared(h->connection)) {
+            h->credits--;
+        }
     }
     for (; at < size && f->header_size < HTTP2_FRAME_HEADER_SIZE; at++, f->header_size++) {
         if (f->header_size < FRAME_LENGTH_SIZE) {
@@ -178,6 +177,12 @@ void http2_stream_move(struct http2_stream *s, enum http2_stage stage)
 
 struct http2_stream *http2_stream_create(struct http2 *h, int32_t id)
 {
+    if (h->streams_count == streams_max(h->connection->server)) {
+        CHECK(nghttp2_submit_rst_stream(h->nghttp2, NGHTTP2_FLAG_NONE, id,
+                                        NGHTTP2_REFUSED_STREAM) == 0);
+        return NULL;
+    }
+    h->streams_count++;
     struct http2_stream *s = http2_allocate(h, sizeof *s);
     *s = (struct http2_stream){
         .events.connection = h->connection, .session = h, .id = id, .stage = STAGE_HEAD};
@@ -221,6 +226,7 @@ static void stream_destroy(struct http2_stream *s)
 {
     http2_stream_clear(s);
     list_remove(s);
+    s->session->streams_count--;
     http2_free(s->session, s);
 }
 
@@ -235,7 +241,7 @@ static int stream_closed_cb(nghttp2_session *nghttp2, int32_t id, uint32_t error
     return 0;
 }
 
-/* ---- time limits ---- */
+/* ---- limits of memory and time ---- */
 
 void http2_stream_reset(struct http2_stream *s, uint32_t error)
 {
@@ -243,6 +249,17 @@ void http2_stream_reset(struct http2_stream *s, uint32_t error)
     http2_stream_clear(s);
     http2_stream_finish(s);
     http2_want_flush(s->session);
+}
+
+void http2_stream_evict(struct http2_stream *s)
+{
+    s->session->connection->server->buffers_shed++;
+    if (s->stage < STAGE_RUNNING) {
+        http2_request_refuse(s, 503, NULL, HTTP_NO_MEMORY);
+        http2_response_submit_answered(s->session); /* the socket may be full */
+    } else {
+        http2_stream_reset(s, NGHTTP2_CANCEL);
+    }
 }
 
 /* A stream with an open window may be waiting for its turn behind others. */
@@ -266,8 +283,11 @@ static void end_slow_streams(struct http2 *h, uint64_t now_ms)
     }
     bool has_stopped_reading =
         h->streams[STAGE_SENDING].first != NULL && now_ms >= h->send_deadline_ms;
-    while (has_stopped_reading && (s = h->streams[STAGE_QUEUED].first) != NULL) {
-        http2_stream_reset(s, NGHTTP2_REFUSED_STREAM);
+    for (s = h->streams[STAGE_QUEUED].first; has_stopped_reading && s != NULL; s = next) {
+        next = s->next;
+        if (s->is_held_back) {
+            http2_stream_reset(s, NGHTTP2_REFUSED_STREAM);
+        }
     }
     for (s = h->streams[STAGE_SENDING].first; s != NULL; s = next) {
         next = s->next;
@@ -336,9 +356,19 @@ static int frame_sent_cb(nghttp2_session *nghttp2, const nghttp2_frame *frame, v
     }
     if ((frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
         (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)) {
-        earn(h, CREDITS_PER_RESPONSE);
+        http2_earn(h, CREDITS_PER_RESPONSE);
     }
     return 0;
+}
+
+/* nghttp2 fails the session for one stream beyond its limit, where RFC 9113 §5.1.2 asks for a stream
+ * error. It is therefore given no limit, and ours is written into the first setting that it sends. */
+static void announce_streams_max(struct http2 *h, char *settings_frame)
+{
+    char *value = settings_frame + HTTP2_FRAME_HEADER_SIZE + SETTING_ID_SIZE;
+    uint32_t limit = htonl(streams_max(h->connection->server));
+    memcpy(value, &limit, sizeof limit);
+    h->has_sent_settings = true;
 }
 
 static void append_frames(struct http2 *h)
@@ -349,6 +379,9 @@ static void append_frames(struct http2 *h)
         size = nghttp2_session_mem_send(h->nghttp2, &frame);
         if (size > 0) {
             out_bytes(h->output, frame, (size_t)size);
+        }
+        if (size > 0 && !h->has_sent_settings && frame[FRAME_LENGTH_SIZE] == NGHTTP2_SETTINGS) {
+            announce_streams_max(h, h->output->data + h->output->size - size);
         }
     }
     h->has_failed = h->has_failed || size < 0;
@@ -432,6 +465,9 @@ static void create_session(struct http2 *h)
     /* Credits limit resets. nghttp2's fixed rate would cut off a busy proxy with all its orders. */
     nghttp2_option_set_stream_reset_rate_limit(options, UINT64_MAX, 0);
 #endif
+#ifdef HAVE_NGHTTP2_CONTINUATION_LIMIT
+    nghttp2_option_set_max_continuations(options, SIZE_MAX); /* credits limit these too */
+#endif
     CHECK(nghttp2_session_server_new3(&h->nghttp2, callbacks, h, options, &allocator) == 0);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);
@@ -440,7 +476,8 @@ static void create_session(struct http2 *h)
 struct http2 *http2_create(struct connection *c)
 {
     const nghttp2_settings_entry settings[] = {
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max(c->server)},
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, INT32_MAX}, /* see announce_streams_max */
+        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HTTP2_HEADER_LIST_SIZE_MAX},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, RECEIVE_WINDOW_SIZE},
     };
     struct http2 *h = check_calloc(1, sizeof *h);

@@ -12,10 +12,11 @@
 /* A request that expects a response of this size waits for others of its kind. Orders and long polls
  * neither wait nor make it wait. */
 #define LARGE_ANSWER_SIZE ((size_t)8 * HTTP_ANSWER_SIZE)
-/* It also waits while the session holds this much, which is mostly responses without a window. */
+/* It also waits while the session holds this much of its own client's responses. */
 #define UNSENT_SIZE_MAX (1u << 20)
-/* One byte can repeat a large field of the header table, so discarded fields cost by their size. */
-#define DISCARDED_CREDIT_SIZE 256
+/* One byte can repeat a large field of the header table. Beyond this size the stream is reset, so that
+ * nghttp2 skips the remaining fields without validating them. */
+#define FIELDS_SIZE_MAX ((size_t)2 * HTTP2_HEADER_LIST_SIZE_MAX)
 
 /* ---- running ---- */
 
@@ -50,28 +51,53 @@ static void wait_in(struct http2_stream *s, enum http2_stage stage)
     http2_stream_move(s, stage);
 }
 
-static bool large_answer_fits(const struct http2 *h)
+static bool is_backed_up(const struct http2 *h, uint64_t client)
 {
-    bool is_backed_up =
-        h->streams[STAGE_SENDING].first != NULL && http2_buffered_size(h) >= UNSENT_SIZE_MAX;
-    return !is_backed_up && connection_answers_fit(h->connection);
+    size_t unsent_size = 0;
+    if (http2_buffered_size(h) < UNSENT_SIZE_MAX) {
+        return false;
+    }
+    for (const struct http2_stream *s = h->streams[STAGE_SENDING].first; s != NULL; s = s->next) {
+        unsent_size += s->client.name == client ? s->content_size : 0;
+    }
+    return unsent_size >= UNSENT_SIZE_MAX;
 }
 
 static void request_complete(struct http2_stream *s)
 {
     const struct http2 *h = s->session;
-    bool has_room = h->streams[STAGE_QUEUED].first == NULL && large_answer_fits(h);
-    if (has_room || s->exchange->answer_size < LARGE_ANSWER_SIZE) {
+    bool is_next = h->streams[STAGE_QUEUED].first == NULL && connection_answers_fit(h->connection);
+    if (s->exchange->answer_size < LARGE_ANSWER_SIZE ||
+        (is_next && !is_backed_up(h, s->client.name))) {
         run(s);
     } else {
         wait_in(s, STAGE_QUEUED);
     }
 }
 
+/* Marks this queued stream and the later ones of its client. */
+static void hold_back(struct http2_stream *first)
+{
+    for (struct http2_stream *s = first; s != NULL; s = s->next) {
+        s->is_held_back = s->is_held_back || s->client.name == first->client.name;
+    }
+}
+
 void http2_request_run_queued(struct http2 *h)
 {
-    while (h->streams[STAGE_QUEUED].first != NULL && large_answer_fits(h)) {
-        run(h->streams[STAGE_QUEUED].first);
+    struct http2_stream *s, *next;
+    for (s = h->streams[STAGE_QUEUED].first; s != NULL; s = s->next) {
+        s->is_held_back = false;
+    }
+    for (s = h->streams[STAGE_QUEUED].first; s != NULL && connection_answers_fit(h->connection);
+         s = next) {
+        next = s->next;
+        if (!s->is_held_back && is_backed_up(h, s->client.name)) {
+            hold_back(s);
+        }
+        if (!s->is_held_back) {
+            run(s);
+        }
     }
 }
 
@@ -155,10 +181,14 @@ static int head_begins_cb(nghttp2_session *nghttp2, const nghttp2_frame *frame, 
     struct http2 *h = session;
     struct connection *c = h->connection;
     (void)nghttp2;
+    h->fields_size = 0;
     if (frame->hd.type != NGHTTP2_HEADERS || frame->headers.cat != NGHTTP2_HCAT_REQUEST) {
         return 0;
     }
     struct http2_stream *s = http2_stream_create(h, frame->hd.stream_id);
+    if (s == NULL) {
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
     http2_request_line_clear(&h->line);
     connection_restart_wait(c);
     s->exchange = http_exchange_take(c->server, c);
@@ -178,25 +208,34 @@ static int field_cb(nghttp2_session *nghttp2, const nghttp2_frame *frame,
     struct http2_stream *s = http2_stream_find(h, frame->hd.stream_id);
     struct http_parser *parser = &h->connection->parser;
     struct str name = text_of(name_buffer), value = text_of(value_buffer);
-    bool is_head = s != NULL && s->stage == STAGE_HEAD; /* otherwise these are trailers */
     (void)nghttp2;
     (void)flags;
-    if (is_head && name.ptr[0] == ':') {
+    if (s == NULL) {
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
+    h->fields_size += name.len + strlen(": ") + value.len;
+    if (h->fields_size > FIELDS_SIZE_MAX) {
+        http2_stream_reset(s, NGHTTP2_ENHANCE_YOUR_CALM);
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    }
+    if (s->stage == STAGE_BODY && h->fields_size > HTTP_CHUNK_EXTRAS_SIZE_MAX) {
+        http2_request_refuse(s, 431, NULL, "The trailer fields may have at most 4096 bytes.");
+    }
+    if (s->stage != STAGE_HEAD) {
+        return 0; /* trailer fields are discarded */
+    }
+    if (name.ptr[0] == ':') {
         keep_pseudo_field(&h->line, name, value_buffer);
         return 0;
     }
     /* :authority takes precedence: RFC 9113 §8.3.1. */
     bool is_overridden = h->line.authority != NULL && str_equal(name, STR_LITERAL("host"));
-    if (is_head && s->exchange != NULL && parser->refusal == 0 && !is_overridden) {
+    if (s->exchange != NULL && parser->refusal == 0 && !is_overridden) {
         parse_request_line(h);
         parse_field(parser, name, value);
         budget_keep(s->exchange, budget_exchange_size(s->exchange));
-        return 0;
     }
-    /* Without an exchange, an ordinary request gets its 503 however many fields it has. */
-    size_t credits = (name.len + value.len) / DISCARDED_CREDIT_SIZE;
-    credits += is_head && s->exchange == NULL ? 0 : 1;
-    return http2_spend(h, credits) ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
+    return 0;
 }
 
 /* No exchange was available, so the response is a constant. */
@@ -242,7 +281,7 @@ static void head_complete(struct http2_stream *s, bool has_body)
     }
     x->request.chunked = has_body && !x->request.has_length; /* of unknown length */
     bool wants_body = c->server->callbacks->head_complete(x);
-    c->client = x->client;
+    c->client = s->client = x->client;
     if (x->request.content_length > x->request.body_limit) {
         http2_request_refuse(s, 413, NULL, HTTP_BODY_TOO_LARGE);
     } else if (!wants_body) {

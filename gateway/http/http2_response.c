@@ -8,6 +8,8 @@
 #include "gateway/http/http2_session.h"
 
 #define FIELDS_MAX 64 /* of a response */
+/* A client may acknowledge even the smallest event in the windows of its stream and its connection. */
+#define CREDITS_PER_CONTENT 2
 
 /* ---- the body ---- */
 
@@ -41,6 +43,7 @@ static void set_content(struct http2_stream *s, struct str first, struct str sec
 static void content_sent(struct http2_stream *s)
 {
     struct http2 *h = s->session;
+    http2_earn(h, CREDITS_PER_CONTENT);
     http2_free(h, s->content);
     s->content = NULL;
     s->content_size = s->content_sent = 0;

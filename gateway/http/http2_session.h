@@ -8,6 +8,8 @@
 #include "gateway/http/http2.h"
 
 #define HTTP2_FRAME_HEADER_SIZE 9
+/* Announced to clients. nghttp2 cannot decode a larger field, and then fails the session. */
+#define HTTP2_HEADER_LIST_SIZE_MAX 65536
 
 /* A stream passes through these in order, and may skip some. An event stream goes back from
  * STAGE_LISTENING to STAGE_SENDING, and a response in parts from STAGE_SENDING to STAGE_RUNNING.
@@ -31,8 +33,10 @@ struct http2_stream {
     enum http2_stage stage;
     struct http2_stream *prev, *next; /* in the same stage */
     struct http_exchange *exchange;
-    uint64_t deadline_ms; /* of STAGE_BODY, STAGE_SENDING and STAGE_DONE */
-    char *content;        /* of STAGE_SENDING */
+    struct http_client client; /* of its request; it outlasts the exchange */
+    bool is_held_back;         /* in STAGE_QUEUED, by its client's unread responses */
+    uint64_t deadline_ms;      /* of STAGE_BODY, STAGE_SENDING and STAGE_DONE */
+    char *content;             /* of STAGE_SENDING */
     size_t content_size, content_sent;
     bool has_missed_events; /* the owner gets stream_ready */
 };
@@ -56,9 +60,11 @@ struct http2 {
     struct connection *connection;
     nghttp2_session *nghttp2;
     struct http2_stream_list streams[STAGES];
+    uint32_t streams_count;
     struct http2_arriving arriving;
     struct http2_request_line line;
-    bool has_failed;
+    size_t fields_size; /* decoded so far, of the header block that is arriving */
+    bool has_sent_settings, has_failed;
 
     size_t memory, idle_memory; /* allocated now, and how much of that is free of charge */
     int64_t credits;            /* against floods: http2.c */
@@ -83,11 +89,11 @@ static inline uint64_t http2_now_ms(const struct http2 *h)
 void *http2_allocate(struct http2 *h, size_t size);
 void http2_free(struct http2 *h, void *memory);
 
-/* Returns false if the client has overdrawn its credits, which fails the session. */
-bool http2_spend(struct http2 *h, size_t credits);
+void http2_earn(struct http2 *h, uint64_t credits);
 /* The connection has carried so many bytes of bodies. */
 void http2_credit_content(struct http2 *h, size_t size);
 
+/* NULL: the connection has too many streams, and this one is refused. */
 struct http2_stream *http2_stream_create(struct http2 *h, int32_t id);
 /* NULL: the stream is closed, or was refused. */
 struct http2_stream *http2_stream_find(const struct http2 *h, int32_t id);
@@ -98,6 +104,8 @@ void http2_stream_clear(struct http2_stream *s);
 void http2_stream_finish(struct http2_stream *s);
 /* Ends the stream with RST_STREAM, and abandons its exchange. */
 void http2_stream_reset(struct http2_stream *s, uint32_t error);
+/* Frees the stream's memory for the budget. A request that has not run gets status 503. */
+void http2_stream_evict(struct http2_stream *s);
 /* The next flush sends what nghttp2 has queued. */
 void http2_want_flush(struct http2 *h);
 

@@ -27,6 +27,7 @@
 
 #define HTTP_BODY_TOO_LARGE "The body is larger than this route accepts."
 #define HTTP_BODY_TOO_LATE  "The request body did not arrive in time."
+#define HTTP_NO_MEMORY      "The request was not executed. Try again later."
 
 enum http_field {
     FIELD_HOST,

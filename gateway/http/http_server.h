@@ -76,6 +76,8 @@ struct http_callbacks {
     /* Whether who connects from here to this listener is a proxy that begins with a header of the PROXY
      * protocol (proxy_header.h). NULL: nobody does. */
     bool (*sends_proxy_header)(const struct listener *l, const uint8_t address[static 16]);
+    /* Whether this address is one of the operator's HTTP proxies. NULL: there is none. */
+    bool (*is_trusted_proxy)(struct http_server *s, const uint8_t address[static 16]);
     /* Whether this address may use plain HTTP at this listener although it serves HTTPS. NULL: nobody may. */
     bool (*admits_plain)(const struct listener *l, const uint8_t address[static 16]);
     /* A complete answer, sent when limits.requests_max are out, or no connection can make room for a

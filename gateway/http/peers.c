@@ -198,14 +198,34 @@ void peers_leave(struct peers *all, struct connection *c)
     }
 }
 
-unsigned peers_connections(const struct connection *c)
-{
-    return c->peer->count;
-}
-
 struct handshake_queue *peers_handshakes(const struct connection *c)
 {
     return c->listener->priority ? &c->peer->priority_handshakes : &c->peer->handshakes;
+}
+
+/* The peer with the most connections, if the newcomer's has fewer, also loses requests that are only half there. */
+static bool can_make_room(const struct connection *c, const struct connection *newcomer)
+{
+    if (c->waiting == WAIT_IDLE) {
+        return c->peer->count >= newcomer->peer->count - 1;
+    }
+    bool has_most =
+        c->peer->count == c->server->peers->count_max && c->peer->count > newcomer->peer->count;
+    return has_most && c->waiting != WAIT_KINDS && !connection_is_shared(c);
+}
+
+/* Looks at the connections that have waited longest for their clients, the idle ones first. */
+static struct connection *find_waiting(const struct connection *newcomer)
+{
+    for (int kind = WAIT_IDLE; kind < WAIT_KINDS; kind++) {
+        struct connection *c = newcomer->server->waits[kind].first;
+        for (unsigned i = 0; i < SEARCH_MAX && c != NULL; i++, c = c->wait_next) {
+            if (can_make_room(c, newcomer)) {
+                return c;
+            }
+        }
+    }
+    return NULL;
 }
 
 struct connection *peers_choose_victim(struct peers *all, const struct connection *newcomer)
@@ -215,15 +235,13 @@ struct connection *peers_choose_victim(struct peers *all, const struct connectio
     if (most->count < all->count_max) {
         most = all->by_count[all->count_max];
     }
-    /* Who has much more than the newcomer loses requests that are only half there, too. */
-    bool much_more = most->count > newcomer->peer->count;
     for (unsigned i = 0; i < SEARCH_MAX && i < most->count; i++) {
         struct connection *c = most->first;
-        if (c != newcomer && (c->waiting == WAIT_IDLE || (much_more && c->waiting != WAIT_KINDS))) {
+        if (can_make_room(c, newcomer)) {
             return c;
         }
         take_out(most, c);
         append(most, c);
     }
-    return NULL;
+    return find_waiting(newcomer); /* those were all in use, for example by event streams */
 }

@@ -43,9 +43,6 @@ void peers_destroy(struct peers *all);
 void peers_enter(struct peers *all, struct connection *c);
 void peers_leave(struct peers *all, struct connection *c);
 
-/* Connections of the peer that c belongs to. */
-unsigned peers_connections(const struct connection *c);
-
 /* The queue of c's peer for c's kind of listener. It must be empty when the peer's last connection leaves. */
 struct handshake_queue *peers_handshakes(const struct connection *c);
 

@@ -83,7 +83,7 @@ STAGES = {
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
         Run(names=("relay-nats", "gateway_behaviour", "relay-refused", "relay-crashes", "gateway_http2", "gateway_tls",
-                   "cluster-smoke", "gateway_http-https-workers", "gateway_certificates", "gateway_http"),
+                   "gateway_http2_shared", "cluster-smoke", "gateway_http-https-workers", "gateway_certificates", "gateway_http"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),

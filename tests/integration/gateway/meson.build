@@ -53,6 +53,8 @@ test('gateway_http-http2', find_program('/usr/bin/python3'),
   suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
 test('gateway_http2', find_program('/usr/bin/python3'), args: [files('gateway_http2.py'), holdfast_gateway, holdfastd],
   suite: ['main', 'threads'], timeout: 300, depends: [holdfast_gateway, holdfastd])
+test('gateway_http2_shared', find_program('/usr/bin/python3'), args: [files('gateway_http2_shared.py'), holdfast_gateway, holdfastd],
+  suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
 test('gateway_forward', find_program('/usr/bin/python3'), args: [files('gateway_forward.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
 test('openapi_sale', find_program('/usr/bin/python3'),
