@@ -9,6 +9,10 @@ foreach name, programs : {
     suite: 'https', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
+test('https-proxies', needs,
+  args: [['haproxy', 'caddy', 'nginx'], '--', '/usr/bin/python3', files('proxies.py'), meson.project_build_root()],
+  suite: 'https', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
+
 if not sanitized
   test('https-setup-certbot', needs,
     args: [['certbot', 'pebble'], '--', '/usr/bin/python3', files('setup_certbot.py'), meson.project_build_root()],
