@@ -135,8 +135,8 @@ def test_turn(cluster, driver, _):
 
 def test_position_near_the_front(cluster, driver, _):
     stage = cluster.stage
-    put_sale(stage, "front", 0, allocation="line", **SHORT_TURNS)
-    for user in ("first", "second", "ann"):
+    put_sale(stage, "front", 1, allocation="line")
+    for user in ("served", "first", "second", "ann"):
         enter(stage, "front", user)
     page = Page(cluster, driver, "front", "ann", "line")
     page.await_polls()
