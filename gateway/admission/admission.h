@@ -53,8 +53,8 @@ struct admission_ticket {
 
 struct admission {
     uint64_t places; /* of this worker; set by the owner */
-    uint64_t
-        class_places[CLASSES]; /* a further limit for anonymous requests, or 0; set by the owner */
+    /* A further limit for the anonymous requests of a class, or 0; set by the owner. */
+    uint64_t class_places[CLASSES];
     /* for the owner to read */
     uint64_t count, class_count[CLASSES];
     uint64_t refused[ADMISSION_VERDICTS];

@@ -122,8 +122,8 @@ void admit_request(struct exchange *x)
     if (x->refusal != PROBLEM_NONE) {
         return;
     }
-    if (is_payment_event(
-            x)) { /* this only decides how it counts; its handler refuses a forged one */
+    /* The signature only decides how the event counts. Its handler refuses a forged one. */
+    if (is_payment_event(x)) {
         enum webhook_result signature = webhook_verify(
             &g->payment_secrets, r->fields[FIELD_WEBHOOK_ID], r->fields[FIELD_WEBHOOK_TIMESTAMP],
             r->fields[FIELD_WEBHOOK_SIGNATURE], r->body, clock_wall_ms() / 1000);
