@@ -109,10 +109,13 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
 
 bool recalls_hold(struct recalls *r, const struct command *c)
 {
+    static struct order_view view;
     uint64_t order = command_order(c);
     const struct recall *x = place_of(r, order);
-    return order != 0 && x->order == order &&
-           (x->state == RECALL_WANTED || x->state == RECALL_READING);
+    if (order == 0 || (x->state != RECALL_WANTED && x->state != RECALL_READING)) {
+        return false;
+    }
+    return x->order == order || !engine_get_order(r->group->engine, order, &view);
 }
 
 /* ---- proposing ---- */

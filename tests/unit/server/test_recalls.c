@@ -276,6 +276,25 @@ static void test_read_once_for_many(void **state)
     assert_false(recalls_answered(f->recalls, &other));
 }
 
+/* Retries must not fill the log and the audit log while another order has the place. An order in memory never waits. */
+static void test_waiting_for_a_place(void **state)
+{
+    struct fixture *f = *state;
+    struct reply reply;
+    struct command other = {.kind = COMMAND_ORDER_REFUND, .order_refund = {.order = ORDER + 1}};
+    ask(f, &reply);
+    recalls_turn(f->recalls);
+    while (!recalls_hold(f->recalls, &other)) {
+        other.order_refund.order++;
+        assert_true(other.order_refund.order < ORDER + 100ULL * RECALLS_MAX);
+    }
+    in_memory = other.order_refund.order;
+    assert_false(recalls_hold(f->recalls, &other));
+    in_memory = 0;
+    answer(ARCHIVE_FOUND);
+    assert_false(recalls_hold(f->recalls, &other));
+}
+
 static void test_no_such_order(void **state)
 {
     struct fixture *f = *state;
@@ -375,6 +394,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_read_once_for_many, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_read_again_when_the_format_rises, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_waiting_for_a_place, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_such_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_none_has_left, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_database_away, set_up, tear_down),
