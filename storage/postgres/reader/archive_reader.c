@@ -43,6 +43,7 @@ struct archive_reader {
 
     /* the thread's own */
     PGconn *conn;
+    struct archive_session session;
     char reason[CONNECT_ERROR_SIZE];
     uint64_t retry_at_ms, backoff_ms;
     struct text sql;
@@ -189,6 +190,7 @@ static void disconnect(struct archive_reader *r)
 {
     PQfinish(r->conn);
     r->conn = NULL;
+    r->session = (struct archive_session){0};
 }
 
 static void go_away(struct archive_reader *r, const char *reason)
@@ -291,6 +293,14 @@ static struct archive_answer *answer_of(const struct archive_reader *r,
     return archive_answer_away(reason);
 }
 
+/* A pooler tells its client another process ID than the server's. */
+static bool is_from_own_session(const struct archive_reader *r, const PGresult *result)
+{
+    int column = PQfnumber(result, "pid");
+    return column >= 0 && PQntuples(result) > 0 &&
+           strtol(PQgetvalue(result, 0, column), NULL, 10) == PQbackendPID(r->conn);
+}
+
 static void ask(struct archive_reader *r, struct archive_request *request)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -299,12 +309,13 @@ static void ask(struct archive_reader *r, struct archive_request *request)
         return;
     }
     text_clear(&r->sql);
-    archive_write_sql(&request->question, request->deadline_ms - now_ms, &r->sql);
+    archive_write_sql(&request->question, &r->session, request->deadline_ms - now_ms, &r->sql);
     PGresult *result = PQsendQuery(r->conn, text_cstring(&r->sql)) == 1
                            ? read_result(r, request->deadline_ms + ANSWER_MARGIN_MS)
                            : NULL;
     if (result != NULL) {
         struct archive_answer *answer = answer_of(r, request, result);
+        r->session.is_own = r->session.is_own || is_from_own_session(r, result);
         PQclear(result);
         if (answer->outcome == ARCHIVE_AWAY && !answer->is_elsewhere) {
             disconnect(r); /* another server of the URL may know more */

@@ -62,13 +62,14 @@ static void put_fields(const char *payment, const char *consumed, struct text *s
             text_appendf(sql, ", x.fields ->> '%s' AS %s", f->json, f->json);
         }
     }
-    text_appendf(sql, ", getdatabaseencoding() AS encoding");
+    text_appendf(sql, ", getdatabaseencoding() AS encoding, pg_backend_pid() AS pid");
     text_appendf(sql, ", l.sku, l.quantity, l.unit_price FROM (SELECT 1) AS always");
 }
 /* Behind the join of the orders. OFFSET 0: once for each. */
 #define FIELDS_SQL " LEFT JOIN LATERAL (SELECT to_jsonb(o) AS fields OFFSET 0) x ON true"
 
-static void put_order_query(const struct archive_question *q, struct text *sql)
+/* id: a number, or a parameter. */
+static void put_order_query(const struct archive_question *q, const char *id, struct text *sql)
 {
     text_appendf(sql,
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
@@ -76,15 +77,37 @@ static void put_order_query(const struct archive_question *q, struct text *sql)
                  q->shard);
     put_fields("p.payment_id", q->with_consumed ? CONSUMED_SQL("p.outcome") : "0", sql);
     text_appendf(sql,
-                 " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %" PRIu64
-                 " AND shard = %u) o ON true" FIELDS_SQL
-                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = "
-                 "%" PRIu64 " AND shard = %u) l ON l.order_id = o.id"
-                 " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id "
-                 "= %" PRIu64 " AND shard = %u AND outcome IN ('paid', 'refund_due')"
-                 " ORDER BY sequence DESC LIMIT 1) p ON true ORDER BY o.id DESC, "
-                 "l.line",
-                 q->id, q->shard, q->id, q->shard, q->id, q->shard);
+                 " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %u) o"
+                 " ON true" FIELDS_SQL
+                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = %s"
+                 " AND shard = %u) l ON l.order_id = o.id"
+                 " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
+                 " AND shard = %u AND outcome IN ('paid', 'refund_due')"
+                 " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
+                 " ON true ORDER BY o.id DESC, l.line",
+                 id, q->shard, id, q->shard, id, q->shard);
+}
+
+/* Planning the query costs several times as much as running it, so the session keeps a plan for each shard. */
+static void put_order_read(const struct archive_question *q, struct archive_session *session,
+                           struct text *sql)
+{
+    char id[24];
+    snprintf(id, sizeof id, "%" PRIu64, q->id);
+    if (!session->is_own || q->shard >= ARCHIVE_PREPARED_SHARDS_MAX) {
+        put_order_query(q, id, sql);
+        return;
+    }
+    if (!session->is_prepared[q->shard][q->with_consumed]) {
+        session->is_prepared[q->shard][q->with_consumed] = true;
+        text_appendf(sql, "PREPARE order_%u_%d (bigint) AS ", q->shard, q->with_consumed);
+        put_order_query(q, "$1", sql);
+        text_appendf(sql, ";");
+    }
+    text_appendf(sql,
+                 "SET LOCAL plan_cache_mode = force_generic_plan;SET LOCAL enable_seqscan = off;"
+                 "EXECUTE order_%u_%d (%s)",
+                 q->shard, q->with_consumed, id);
 }
 
 static void put_time(struct text *sql, const char *value, const char *comparison, int64_t ms)
@@ -220,7 +243,8 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
 /* The settings end with the query, so they do no harm behind a pooler that gives the session to others.
  * jit: compiling a plan over many partitions takes longer than running it. Numbers stand in the text,
  * so that PostgreSQL plans for the one partition. */
-void archive_write_sql(const struct archive_question *q, uint64_t timeout_ms, struct text *sql)
+void archive_write_sql(const struct archive_question *q, struct archive_session *session,
+                       uint64_t timeout_ms, struct text *sql)
 {
     text_appendf(sql,
                  "SET LOCAL statement_timeout = %" PRIu64
@@ -237,7 +261,7 @@ void archive_write_sql(const struct archive_question *q, uint64_t timeout_ms, st
     if (q->history.kind != HISTORY_NONE) {
         archive_write_history_sql(&q->history, sql);
     } else if (q->id != 0) {
-        put_order_query(q, sql);
+        put_order_read(q, session, sql);
     } else {
         /* A page has few orders: each one's lines by index, also before PostgreSQL has statistics. */
         text_appendf(sql, "SET LOCAL enable_hashjoin = off;SET LOCAL enable_mergejoin = off;"

@@ -34,8 +34,17 @@ struct archive_question {
     struct archive_history history;                   /* not HISTORY_NONE: this is the question */
 };
 
-/* Appends the query to sql. timeout_ms: when the server gives it up. */
-void archive_write_sql(const struct archive_question *q, uint64_t timeout_ms, struct text *sql);
+#define ARCHIVE_PREPARED_SHARDS_MAX 64 /* limits the memory that plans take in PostgreSQL */
+
+/* The prepared statements of a connection. All zero for a new one. */
+struct archive_session {
+    bool is_own; /* the column pid has shown that no pooler is in between */
+    bool is_prepared[ARCHIVE_PREPARED_SHARDS_MAX][2]; /* by shard and with_consumed */
+};
+
+/* Appends the query to sql. timeout_ms: when the server gives it up. If the query fails, the session must end. */
+void archive_write_sql(const struct archive_question *q, struct archive_session *session,
+                       uint64_t timeout_ms, struct text *sql);
 /* The answer that the rows are: also ARCHIVE_AWAY, when they cannot be relied on. */
 struct archive_answer *archive_read_rows(const struct archive_question *q,
                                          const uint8_t cluster_id[16], const PGresult *rows);

@@ -290,7 +290,7 @@ static void test_old_ones_elsewhere(void **unused)
              q.filter.to_ms / 1000 + 60);
     PQclear(pg_fixture_query(c, sql));
     struct text query = TEXT_INIT;
-    archive_write_sql(&q, DEADLINE_MS, &query);
+    archive_write_sql(&q, &(struct archive_session){0}, DEADLINE_MS, &query);
     PGresult *rows = pg_fixture_query(c, text_cstring(&query));
     struct archive_answer *answer = archive_read_rows(&q, cluster, rows);
     assert_int_equal(answer->outcome, ARCHIVE_FOUND);
@@ -300,6 +300,35 @@ static void test_old_ones_elsewhere(void **unused)
     PQfinish(c);
     text_close(&query);
     free(orders);
+    event_source_close(&source);
+}
+
+/* An order is read by a prepared statement, which survives a migration and is prepared again in a new session. */
+static void test_plans_are_kept(void **unused)
+{
+    (void)unused;
+    static const char *const disturbances[] = {
+        "SELECT 1", "ALTER TABLE holdfast.orders ADD COLUMN newer text",
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+        " WHERE application_name = 'holdfast archive'"};
+    char url[160], reason[256];
+    struct event_source source;
+    struct reader r;
+    write_events(&source, url, sizeof url);
+    PGconn *c = pg_fixture_connect(url);
+    reader_open(&r, url, cluster);
+    for (size_t i = 0; i < ARRAY_COUNT(disturbances); i++) {
+        PQclear(pg_fixture_query(c, disturbances[i]));
+        for (int k = 0; k < 4; k++) {
+            assert_int_equal(ask_one(&r, source.orders[0].id, source.count, reason), ARCHIVE_FOUND);
+        }
+        assert_true(pg_fixture_number(
+                        c,
+                        "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()"
+                        " AND query LIKE 'SET %EXECUTE%' AND query NOT LIKE '%SELECT%'") > 0);
+    }
+    reader_close(&r);
+    PQfinish(c);
     event_source_close(&source);
 }
 
@@ -459,6 +488,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_every_order),
         cmocka_unit_test(test_lists),
         cmocka_unit_test(test_old_ones_elsewhere),
+        cmocka_unit_test(test_plans_are_kept),
         cmocka_unit_test(test_a_database_that_cannot_know),
         cmocka_unit_test(test_server_goes_and_comes),
         cmocka_unit_test(test_a_server_that_is_stuck),
