@@ -379,6 +379,20 @@ static void check_payload(const struct persister_event *e)
     text_close(&t);
 }
 
+/* With SCHEMA_BATCHES, one statement replaces those for single orders. */
+static void check_batches(const struct events *m)
+{
+    size_t calls[CALLS] = {0};
+    rows.has_batches = true;
+    persister_rows_build(&rows, cluster_id, m->events, m->count);
+    rows.has_batches = false;
+    check_statements(m, &rows.later, calls);
+    size_t single =
+        m->calls[CALL_PUT_TOTALS] + m->calls[CALL_PUT_REFUND] + m->calls[CALL_PUT_DETAILS];
+    CHECK(calls[CALL_PUT_TOTALS] == (single > 0 ? 1 : 0));
+    CHECK(rows.refunds.len == 0 && calls[CALL_PUT_DETAILS] == 0);
+}
+
 /* ascii: the events are escaped. */
 static void check_rows(const struct events *m, bool ascii)
 {
@@ -396,6 +410,7 @@ static void check_rows(const struct events *m, bool ascii)
     for (size_t i = 0; i < m->count; i++) {
         check_payload(m->events[i]);
     }
+    check_batches(m);
 }
 
 void fuzz_one(const uint8_t *data, size_t size)

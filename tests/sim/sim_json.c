@@ -7,6 +7,7 @@
 #include "base/str.h"
 #include "proto/record/order_id.h"
 #include "tests/sim/sim_rows.h"
+#include "tests/sim/sql/wire.h"
 
 /* Moves behind the text, if it is there. */
 static bool skip(const char **at, const char *text)
@@ -54,16 +55,39 @@ const char *sim_json_read_extras(const char *json, struct sim_total *out)
     return json;
 }
 
+static void read_refund(const char **json, struct sim_op *op)
+{
+    op->refund = true;
+    op->row.order.refunded_amount = number(json, "");
+    for (size_t i = 0; !skip(json, "]"); i++) {
+        CHECK(i < ORDER_LINES_MAX);
+        op->row.order.refunded[i] = (uint16_t)number(json, i == 0 ? ",\"units\":[" : ",");
+    }
+}
+
+static void read_details(const char **json, struct sim_op *op)
+{
+    op->details = true;
+    op->row.order.pay_by = (number(json, "") - EPOCH_2000_MS) * 1000;
+    if (skip(json, ",\"reference\":\"")) {
+        size_t size = strcspn(*json, "\"");
+        CHECK(size < SIM_NAME_SIZE);
+        memcpy(op->row.order.reference, *json, size);
+        *json += size + 1;
+    }
+    op->row.order.replaced_by = (uint64_t)number(json, ",\"replaced_by\":");
+}
+
 bool sim_json_put_totals(struct sim_ops *ops, const char *json)
 {
     while (skip(&json, "[") || skip(&json, ",")) {
         struct sim_op *op = sim_ops_find_order(ops, (uint64_t)number(&json, "{\"id\":"));
-        if (op == NULL || op->kind != OP_CHANGE_ORDER ||
-            op->row.order.shard != (uint64_t)number(&json, ",\"shard\":")) {
+        if (op == NULL || op->row.order.shard != (uint64_t)number(&json, ",\"shard\":")) {
             return false;
         }
         struct sim_row_order *o = &op->row.order;
         op->total = true;
+        memset(&o->total, 0, sizeof o->total);
         o->amount = number(&json, ",\"amount\":");
         if (skip(&json, ",\"extras\":")) {
             json = sim_json_read_extras(json, &o->total);
@@ -72,6 +96,15 @@ bool sim_json_put_totals(struct sim_ops *ops, const char *json)
         o->total.payment_pending = skip(&json, ",\"payment_pending\":true");
         o->total.extras_version = (uint64_t)number(&json, ",\"extras_version\":");
         o->total.exchanges_closed = skip(&json, ",\"exchanges_closed\":true");
+        if (skip(&json, ",\"refunded_amount\":")) {
+            read_refund(&json, op);
+        }
+        if (skip(&json, ",\"pay_by_ms\":")) {
+            read_details(&json, op);
+        }
+        if (op->kind != OP_CHANGE_ORDER && (!op->refund || op->details)) {
+            return false; /* A new row lacks nothing but its refund. */
+        }
         CHECK(skip(&json, "}"));
     }
     return skip(&json, "]");

@@ -202,54 +202,12 @@ static enum sim_outcome run_change_orders(struct sim_session *x)
     return STATEMENT_DONE;
 }
 
-/* It follows what places or changes the order, in the same transaction. */
-static enum sim_outcome run_put_refund(struct sim_session *x, const char *sql)
-{
-    uint64_t id = argument(&sql);
-    (void)argument(&sql); /* its shard */
-    int64_t amount = (int64_t)argument(&sql);
-    uint64_t units[ORDER_LINES_MAX];
-    struct sim_op *op = sim_ops_find_order(&x->ops, id);
-    if (op == NULL) {
-        sim_violation(x->db->sim, "put_refund of an order that the transaction does not write");
-    }
-    op->row.order.refunded_amount = amount;
-    for (size_t i = 0, count = read_list(&sql, units, ORDER_LINES_MAX); i < count; i++) {
-        op->row.order.refunded[i] = (uint16_t)units[i];
-    }
-    op->refund = true;
-    return STATEMENT_DONE;
-}
-
 static enum sim_outcome run_put_totals(struct sim_session *x, const char *sql)
 {
     if (!sim_json_put_totals(&x->ops, strchr(sql, '\'') + 1)) {
         sim_violation(x->db->sim, "put_totals of an order that the transaction does not change");
     }
     return STATEMENT_DONE;
-}
-
-/* SELECT holdfast.put_details(order, shard, pay_by_ms, E'reference', replaced by), likewise. */
-static enum sim_outcome run_put_details(struct sim_session *x, const char *sql)
-{
-    const char *reference = strchr(sql, '\'') + 1;
-    uint64_t id = argument(&sql);
-    (void)argument(&sql); /* its shard */
-    int64_t pay_by_ms = (int64_t)argument(&sql);
-    size_t size = strcspn(reference, "'");
-    const char *rest = reference + size;
-    uint64_t replaced_by = argument(&rest);
-    for (size_t i = x->ops.count; i-- > 0;) {
-        struct sim_op *op = &x->ops.ops[i];
-        if (op->kind == OP_CHANGE_ORDER && op->row.key == id && size < SIM_NAME_SIZE) {
-            op->details = true;
-            op->row.order.pay_by = (pay_by_ms - EPOCH_2000_MS) * 1000;
-            memcpy(op->row.order.reference, reference, size);
-            op->row.order.replaced_by = replaced_by;
-            return STATEMENT_DONE;
-        }
-    }
-    sim_violation(x->db->sim, "put_details of an order that the transaction does not change");
 }
 
 static enum sim_outcome run_put_eligibilities(struct sim_session *x)
@@ -428,12 +386,8 @@ enum sim_outcome sim_statement_run(struct sim_session *x, const char *sql, size_
         return run_change_orders(x);
     } else if (starts(sql, "SELECT holdfast.put_eligibilities($1, $2, $3, $4, $5, $6, $7)")) {
         return run_put_eligibilities(x);
-    } else if (starts(sql, "SELECT holdfast.put_refund(")) {
-        return run_put_refund(x, sql);
     } else if (starts(sql, "SELECT holdfast.put_totals(")) {
         return run_put_totals(x, sql);
-    } else if (starts(sql, "SELECT holdfast.put_details(")) {
-        return run_put_details(x, sql);
     } else if (starts(sql, "SELECT holdfast.return_payment(") ||
                starts(sql, "SELECT holdfast.return_part(") ||
                starts(sql, "SELECT holdfast.keep_unreadable(") ||

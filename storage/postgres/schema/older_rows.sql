@@ -8,7 +8,7 @@ DECLARE
 BEGIN
     IF before < 24 THEN -- refunds, as far as their events are still there
         INSERT INTO holdfast.refunds
-            SELECT (holdfast.refund_of(ROW(e.*)::holdfast.outbox)).* FROM holdfast.events e
+            SELECT r.* FROM holdfast.events e, holdfast.refund_row(ROW(e.*)::holdfast.outbox) r
             WHERE e.type IN ('order.refunded', 'order.partially_refunded')
             ON CONFLICT DO NOTHING;
         COMMIT;

@@ -15,8 +15,9 @@ enum schema_version {
     SCHEMA_PAYMENT_PARTS = 30,
     SCHEMA_TEXTS = 30, /* holdfast.put_texts */
     SCHEMA_SINKS_SUSPECT = 32,
-    SCHEMA_TOTALS = 32, /* holdfast.put_totals */
-    SCHEMA_REVIEW = 33, /* payments.review_reason */
+    SCHEMA_TOTALS = 32,  /* holdfast.put_totals */
+    SCHEMA_REVIEW = 33,  /* payments.review_reason */
+    SCHEMA_BATCHES = 35, /* holdfast.put_totals also takes refunds and details */
 };
 
 #endif

@@ -17,6 +17,18 @@ struct merged {
     bool updated;
 };
 
+/* The refunded amount and units must be written. Of an existing order that is refunded in full, change_orders knows them. */
+static inline bool merged_needs_refund(const struct merged *m)
+{
+    return m->gave_back != NULL && (m->last->status != ORDER_REFUNDED || m->placed != NULL);
+}
+
+/* The deadline, the texts or the successor of an existing row must be written. */
+static inline bool merged_needs_details(const struct merged *m)
+{
+    return m->updated && m->placed == NULL;
+}
+
 struct persister_merge {
     struct merged orders[PERSISTER_BATCH_EVENTS_MAX]; /* in order of first mention */
     struct merged eligibilities[PERSISTER_BATCH_EVENTS_MAX];

@@ -527,13 +527,11 @@ static void put_eligibilities(struct persister_parameters *p, const struct persi
     }
 }
 
-/* What went back of an order that stays paid, or that is new here: of any other one that is refunded
- * change_orders knows that it is all. */
+/* For schemas before SCHEMA_BATCHES. */
 static void put_refund(struct persister_rows *r, const struct merged *m)
 {
     const struct persister_event *e = m->gave_back;
-    bool whole = m->last->status == ORDER_REFUNDED;
-    if (e == NULL || (whole && m->placed == NULL)) {
+    if (r->has_batches || !merged_needs_refund(m)) {
         return;
     }
     text_appendf(&r->refunds, "SELECT holdfast.put_refund(%" PRId64 ", %u, %" PRId64 ", '{",
@@ -542,7 +540,7 @@ static void put_refund(struct persister_rows *r, const struct merged *m)
         text_appendf(&r->refunds, "%s%u", i > 0 ? "," : "", e->lines[i].refunded);
     }
     text_appendf(&r->refunds, "}');");
-    if (!whole) {
+    if (m->last->status != ORDER_REFUNDED) {
         need_migration(r, SCHEMA_REFUNDS);
     }
 }
@@ -587,11 +585,11 @@ static bool any_described(const struct persister_event *const *events, size_t co
 }
 
 /* Updates an existing row with the optional fields from before migration 32, each by the function that came with its column.
- * persister_totals.h writes all later ones. */
+ * persister_totals.h writes all later ones, and from SCHEMA_BATCHES on also these. */
 static void put_details(struct persister_rows *r, const struct merged *m)
 {
     const struct persister_event *e = m->last;
-    if (!m->updated || m->placed != NULL) {
+    if (r->has_batches || !merged_needs_details(m)) {
         return;
     }
     need_migration(r, SCHEMA_DETAILS);
@@ -649,7 +647,7 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     r->described = any_described(events, count);
     r->migration = r->described ? SCHEMA_PAYMENTS : SCHEMA_OLDEST;
     choose_order_columns(r, m);
-    need_migration(r, persister_totals_write(&r->later, m, &r->json));
+    need_migration(r, persister_totals_write(&r->later, m, r->has_batches, &r->json));
     for (size_t i = 0; i < m->orders_count; i++) {
         put_refund(r, &m->orders[i]);
         put_details(r, &m->orders[i]);

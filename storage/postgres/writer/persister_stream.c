@@ -5,7 +5,7 @@
  *     holdfast.advance(term, shards, where they are, last sequence)   refused: roll back everything
  *     holdfast.change_orders, holdfast.put_eligibilities              if there is something to
  *     COPY orders, order_lines, payments, stock_changes, outbox
- *     holdfast.put_refund, put_details, …                             if something is refunded, …
+ *     holdfast.put_totals, return_payment, …                          if something is refunded, …
  *     COMMIT
  *
  * advance comes first: it locks the watermarks, so that the fence of a later leader waits for this
@@ -315,6 +315,7 @@ void stream_build(struct stream *s, const struct persister_event *const *events,
         struct persister_rows *rows = &run->rows[slot];
         uint32_t first = s->offsets[run->first_shard], end = s->offsets[run->end_shard];
         write_begin(s, run, w, &run->begin[slot]);
+        rows->has_batches = s->schema >= SCHEMA_BATCHES;
         persister_rows_build(rows, s->cluster_id, s->sorted + first, end - first);
         if (count > 0 && events[0]->sequence <= s->missing_until) {
             persister_missing_write(&rows->missing, rows->merge, s->sorted + first, end - first);

@@ -7,27 +7,56 @@
 #include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister_json.h"
 
-/* Keys are columns of holdfast.orders. What is left out becomes NULL. */
-static void put_order(struct text *json, const struct persister_event *e)
+static void put_total(struct text *json, const struct persister_event *e)
 {
-    text_appendf(json, "{\"id\":%" PRIu64 ",\"shard\":%u,\"amount\":%" PRId64, e->order, e->shard,
+    text_appendf(json, "\"id\":%" PRIu64 ",\"shard\":%u,\"amount\":%" PRId64, e->order, e->shard,
                  e->order_amount);
     persister_append_columns(json, e, ~order_fields_up_to(SCHEMA_TOTALS - 1));
-    text_append(json, "}", 1);
 }
 
-uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m,
+static void put_refund(struct text *json, const struct persister_event *e)
+{
+    text_appendf(json, ",\"refunded_amount\":%" PRId64 ",\"units\":[", e->refunded_amount);
+    for (uint32_t i = 0; i < e->lines_count; i++) {
+        text_appendf(json, "%s%u", i > 0 ? "," : "", e->lines[i].refunded);
+    }
+    text_append(json, "]", 1);
+}
+
+static void put_details(struct text *json, const struct persister_event *e)
+{
+    text_appendf(json, ",\"pay_by_ms\":%" PRId64, e->pay_by_ms);
+    persister_append_columns(json, e, 1U << ORDER_FIELD_REFERENCE | 1U << ORDER_FIELD_REPLACED_BY);
+    if (e->has_texts) {
+        text_appendf(json, ",\"note\":");
+        persister_append_text(json, e->values[ORDER_FIELD_NOTE].text);
+    }
+}
+
+uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m, bool has_batches,
                                 struct text *json)
 {
     uint32_t migration = 0;
     text_clear(json);
     for (size_t i = 0; i < m->orders_count; i++) {
-        const struct persister_event *last = m->orders[i].last;
-        if (m->orders[i].placed == NULL && last->migration >= SCHEMA_TOTALS) {
-            migration = last->migration > migration ? last->migration : migration;
-            text_append(json, json->len == 0 ? "[" : ",", 1);
-            put_order(json, last);
+        const struct merged *order = &m->orders[i];
+        const struct persister_event *last = order->last;
+        bool needs_total = order->placed == NULL && last->migration >= SCHEMA_TOTALS;
+        bool needs_refund = has_batches && merged_needs_refund(order);
+        bool needs_details = has_batches && merged_needs_details(order);
+        if (!needs_total && !needs_refund && !needs_details) {
+            continue;
         }
+        migration = last->migration > migration ? last->migration : migration;
+        text_append(json, json->len == 0 ? "[{" : ",{", 2);
+        put_total(json, last);
+        if (needs_refund) {
+            put_refund(json, order->gave_back);
+        }
+        if (needs_details) {
+            put_details(json, last);
+        }
+        text_append(json, "}", 1);
     }
     if (json->len == 0) {
         return 0;

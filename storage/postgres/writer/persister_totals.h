@@ -1,4 +1,5 @@
 /* persister_totals: the statement that sets the amount of orders whose rows exist, and their optional fields from migration 32 on.
+ * From SCHEMA_BATCHES on, it also sets their other details and what was refunded.
  *
  * Many shops add delivery to every order with its payment, so a transaction has one statement for all such orders. */
 #ifndef STORAGE_PERSISTER_TOTALS_H
@@ -9,7 +10,7 @@
 
 /* Appends it, to follow holdfast.change_orders. json: scratch. Returns the migration that has all of its columns, because an
  * older function would ignore the others; 0: no order needs it. */
-uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m,
+uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m, bool has_batches,
                                 struct text *json);
 
 #endif

@@ -199,6 +199,87 @@ class Inserted(Case):
             JOIN holdfast.order_lines ON order_id = id ORDER BY id"""), ["1|100|2", "2|0|2"])
 
 
+class Batches(Case):
+    """Statements that change many orders. Order n is in the shard n % 64, has two order lines, and was paid by event n."""
+
+    def setUp(self):
+        super().setUp()
+        self.rows("SELECT holdfast.create_shards(0, 63)")
+
+    def paid(self, first, last):
+        numbers = f"FROM generate_series({first}, {last}) n"
+        return f"""INSERT INTO holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, created_index,
+                changed_index, currency, sale_id, user_id, reference, note, replaced_by, refunded_amount)
+                SELECT n, n % 64, 'paid', 1, 100, 'epoch', 'epoch', 'epoch', 1, 1, 'EUR', 's', md5(n::text), 'r', 'n', 9, 5
+                {numbers};
+            INSERT INTO holdfast.order_lines SELECT n, n % 64, l, 2, 25, 'sku-' || l {numbers}, generate_series(1, 2) l;
+            INSERT INTO holdfast.payments SELECT n, n % 64, n, 100, 1, now(), 'EUR', 'paid', 'pay-' || n {numbers};
+            INSERT INTO holdfast.outbox
+                SELECT gen_random_uuid(), 'order', '', 'order.paid', '{{}}', n % 64, 1, n, now() {numbers};"""
+
+    def refunded(self, first, last):
+        numbers = f"FROM generate_series({first}::bigint, {last}) n"
+        payload = json.dumps({"refunded_now": 95, "currency": "EUR", "lines": [{"sku": "sku-1", "refunded_now": 2}]})
+        return f"""SELECT holdfast.change_orders(array_agg(n), array_agg(n::integer % 64),
+                array_agg('refunded'::holdfast.order_status), array_agg(2::bigint), array_agg(now()), array_agg(n),
+                array_agg(true), array_agg(''::text)) {numbers};
+            INSERT INTO holdfast.outbox SELECT gen_random_uuid(), 'order', holdfast.order_id_text(n), 'order.refunded',
+                '{payload}', n % 64, 1, 1000000 + n, now() {numbers};
+            SELECT holdfast.put_totals(jsonb_agg(jsonb_build_object('id', n, 'shard', n % 64, 'amount', 100,
+                'refunded_amount', 100, 'units', ARRAY[2, 2]))) {numbers};"""
+
+    def test_work_does_not_grow_with_the_tables(self):
+        """The plans are made for small tables, which then grow. Counts the rows that ten refunds read, and the calls."""
+        work = """SELECT sum(pg_stat_get_xact_tuples_returned(oid)), pg_stat_get_xact_function_calls('holdfast.order_id'::regproc)
+            FROM pg_class WHERE relnamespace = 'holdfast'::regnamespace;"""
+        analyze = "ANALYZE holdfast.orders, holdfast.order_lines, holdfast.payments, holdfast.outbox;"
+        for statistics, start in {"none": self.paid(1, 320), "of few rows": self.paid(1, 320) + analyze}.items():
+            with self.subTest(statistics=statistics):
+                plan = "".join(self.refunded(first, first + 19) for first in range(1, 128, 20))
+                rows = self.rows(f"""BEGIN; SET track_functions = 'all'; {start} {plan}
+                    {self.paid(321, 6400)} {work} {self.refunded(1001, 1010)} {work} ROLLBACK""")
+                before, after = ([int(count) for count in row.split("|")] for row in rows if row)
+                self.assertLess(after[0] - before[0], 10 * 30)
+                self.assertEqual(after[1] - before[1], 10)
+
+    def test_each_refund_gets_its_payment(self):
+        """That is the last accepted one before the refund, if there is any."""
+        self.rows(f"""{self.paid(1, 400)} DELETE FROM holdfast.payments WHERE order_id = 2;
+            INSERT INTO holdfast.payments SELECT n, 1, 1, 100, 1, now(), 'EUR', outcome, outcome
+                FROM (VALUES (500, 'refund_due'), (600, 'rejected'), (2000000, 'paid')) AS p(n, outcome);
+            {self.refunded(1, 350)} {self.refunded(351, 400)}""")
+        payments = ["refund_due", "", *(f"pay-{n}" for n in range(3, 401))]
+        self.assertEqual(self.rows("""SELECT order_id, amount, units, payload ->> 'payment'
+                FROM holdfast.refunds JOIN holdfast.outbox USING (sequence, shard) ORDER BY sequence"""),
+                         [f'{n}|95|[{{"sku": "sku-1", "quantity": 2}}]|{payment}' for n, payment in enumerate(payments, 1)])
+
+    def test_many_shards_need_few_locks(self):
+        self.rows(f"UPDATE holdfast.cluster SET shards = 1024; {self.paid(1, 65)}")
+        locked = self.rows(f"""{self.refunded(63, 65)} SELECT count(DISTINCT relation) FROM pg_locks
+            WHERE pid = pg_backend_pid() AND relation::regclass::text ~ '(outbox|payments)_[0-9]+$'""")
+        self.assertEqual(locked, [str(2 * 3)])
+        self.assertEqual(self.rows("""SELECT payload ->> 'payment' FROM holdfast.refunds JOIN holdfast.outbox USING (sequence)
+            ORDER BY sequence"""), ["pay-63", "pay-64", "pay-65"])
+
+    def test_same_rows_as_with_single_calls(self):
+        """Nodes of earlier releases call a function for each order."""
+        single = """SELECT holdfast.put_refund(1, 1, 0, '{0,1}'), holdfast.put_details(2, 2, 1798761600123, '', 0),
+            holdfast.put_details(3, 3, 7, 'new', 8), holdfast.put_texts(3, 3, '{note}', ''),
+            holdfast.put_refund(3, 3, 50, '{2,0}'),
+            holdfast.put_details(4, 4, 7, 'r', 9), holdfast.put_texts(4, 4, '{note}', 'new');
+            UPDATE holdfast.orders SET amount = 110 WHERE id = 5"""
+        changes = [{"refunded_amount": 0, "units": [0, 1]},
+                   {"pay_by_ms": 1798761600123},
+                   {"pay_by_ms": 7, "reference": "new", "replaced_by": 8, "note": "", "refunded_amount": 50, "units": [2, 0]},
+                   {"pay_by_ms": 7, "reference": "r", "replaced_by": 9, "note": "new"},
+                   {"amount": 110}]
+        totals = json.dumps([{"id": n, "shard": n, "amount": 100, **change} for n, change in enumerate(changes, 1)])
+        expected, found = (self.rows(f"""BEGIN; {self.paid(1, 6)} {statement};
+            SELECT o, l FROM holdfast.orders o JOIN holdfast.order_lines l ON order_id = id ORDER BY id, line; ROLLBACK""")[-12:]
+                           for statement in (single, f"SELECT holdfast.put_totals('{totals}')"))
+        self.assertEqual(found, expected)
+
+
 class PaymentParts(Case):
     """What went back of a payment that must be returned, as the persister tells it."""
 

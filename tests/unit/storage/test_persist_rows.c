@@ -709,6 +709,11 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
         "\"payment_pending\":true,\"extras_version\":1,\"exchanges_closed\":true}]');"
         "SELECT holdfast.put_details(4194304, 1, 901000, E'cart 1', 12582912);"
         "SELECT holdfast.put_texts(4194304, 1, '{note}', E'\"fragile\"');");
+    rows.has_batches = true;
+    persister_rows_build(&rows, cluster, events, 1);
+    assert_string_equal(strstr(text_cstring(&rows.later), "\"exchanges_closed\""),
+                        "\"exchanges_closed\":true,\"pay_by_ms\":901000,\"reference\":\"cart 1\","
+                        "\"replaced_by\":12582912,\"note\":\"\\\\\"fragile\\\\\"\"}]');");
     persister_rows_close(&rows);
 }
 

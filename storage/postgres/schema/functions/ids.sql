@@ -21,13 +21,19 @@ $$;
 
 -- Its inverse, in either case; NULL when the text is not an order id.
 CREATE OR REPLACE FUNCTION holdfast.order_id(id_text text) RETURNS bigint
-LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE AS $$
-    SELECT CASE WHEN upper(id_text) ~ '^[0-7][0-9A-HJKMNP-TV-Z]{12}$' AND id_text <> '0000000000000' THEN
-        (SELECT sum((position(substr(upper(id_text), 13 - digit, 1)
-                              IN '0123456789ABCDEFGHJKMNPQRSTVWXYZ') - 1)::bigint << (5 * digit))::bigint
-         FROM generate_series(0, 12) AS digit)
-    END
-$$;
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+DECLARE
+    digits text := upper(id_text);
+    id     bigint := 0;
+BEGIN
+    IF digits !~ '^[0-7][0-9A-HJKMNP-TV-Z]{12}$' THEN
+        RETURN NULL;
+    END IF;
+    FOR i IN 1..13 LOOP
+        id := (id << 5) + (strpos('0123456789ABCDEFGHJKMNPQRSTVWXYZ', substr(digits, i, 1)) - 1);
+    END LOOP;
+    RETURN nullif(id, 0);
+END $$;
 
 -- The id of an event: a UUID of version 8 (RFC 9562) made of 60 bits of the cluster id and the event's
 -- sequence, so that ids are unique, stable, and in the order of the events.

@@ -1,4 +1,22 @@
 -- What the persister calls, and what happens when it writes (docs/adr/0006-persister.md).
+--
+-- A function that changes many rows is planned once, because planning for all partitions takes milliseconds. Its plan must look up
+-- each row by its key, however small the tables were then. PostgreSQL estimates a lookup as if it visited every partition, and
+-- would rather read them all. So sequential scans are off, and keys are compared as `key = ANY (ARRAY[value])`: with a plain `=`,
+-- it would read a whole index instead.
+
+-- The lowest and the highest of some shards.
+CREATE OR REPLACE FUNCTION holdfast.span_of(shards integer[]) RETURNS integer[]
+LANGUAGE plpgsql IMMUTABLE AS $$
+BEGIN
+    RETURN (SELECT ARRAY[min(s), max(s)] FROM unnest(shards) AS s);
+END $$;
+
+-- With this condition, a plan for all partitions opens only those of the span. BETWEEN would again let it read a whole index.
+CREATE OR REPLACE FUNCTION holdfast.is_within(shard integer, span integer[]) RETURNS boolean
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT shard = span[1] OR shard > span[1] AND shard <= span[2]
+$$;
 
 -- Takes the fence for a term: from then on every writer of an older term is refused. Waits for a transaction of theirs that is
 -- under way. shards is not used any more.
@@ -44,8 +62,10 @@ END $$;
 CREATE OR REPLACE FUNCTION holdfast.change_orders(
     ids bigint[], shards integer[], statuses holdfast.order_status[], versions bigint[], times timestamptz[],
     indexes bigint[], restocks boolean[], reasons text[]) RETURNS void
-LANGUAGE plpgsql SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 DECLARE
+    span    integer[] := holdfast.span_of(shards);
     touched bigint;
 BEGIN
     UPDATE holdfast.orders o
@@ -55,7 +75,7 @@ BEGIN
             refunded_amount = CASE WHEN c.status = 'refunded' THEN o.amount ELSE o.refunded_amount END
         FROM unnest(ids, shards, statuses, versions, times, indexes, restocks, reasons)
             AS c(id, shard, status, version, time, index, restocked, reason)
-        WHERE o.id = c.id AND o.shard = c.shard AND o.version < c.version;
+        WHERE o.id = ANY (ARRAY[c.id]) AND o.shard = c.shard AND holdfast.is_within(o.shard, span) AND o.version < c.version;
     GET DIAGNOSTICS touched = ROW_COUNT;
     IF touched <> cardinality(ids) THEN
         RAISE EXCEPTION '% of % orders to change are missing or already newer',
@@ -64,24 +84,41 @@ BEGIN
     IF 'refunded' = ANY (statuses) THEN
         UPDATE holdfast.order_lines l SET refunded = l.quantity
             FROM unnest(ids, shards, statuses) AS c(id, shard, status)
-            WHERE c.status = 'refunded' AND l.order_id = c.id AND l.shard = c.shard;
+            WHERE c.status = 'refunded' AND l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard AND holdfast.is_within(l.shard, span);
     END IF;
 END $$;
 
--- Of orders that the same transaction has changed. totals: an array of objects, whose keys are columns.
+-- Of orders that the same transaction has written. totals: an array of objects, whose keys are columns. An absent key stands for
+-- NULL, except in three groups, which are either given or left as they are: refunded_amount with the refunded units of each order
+-- line; pay_by_ms with reference and replaced_by; and note, which is empty for none.
 CREATE OR REPLACE FUNCTION holdfast.put_totals(totals jsonb) RETURNS void
-LANGUAGE plpgsql SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
+DECLARE
+    span integer[] := holdfast.span_of(ARRAY(SELECT c.shard FROM jsonb_to_recordset(totals) AS c(shard integer)));
 BEGIN
     UPDATE holdfast.orders o
         SET amount = c.amount, extras = c.extras, paid_with = c.paid_with, payment_pending = c.payment_pending,
             extras_version = c.extras_version, exchanges_closed = c.exchanges_closed,
-            refunded_amount = CASE WHEN o.status = 'refunded' THEN c.amount ELSE o.refunded_amount END
+            refunded_amount = coalesce(c.refunded_amount, CASE WHEN o.status = 'refunded' THEN c.amount ELSE o.refunded_amount END),
+            pay_by = coalesce('epoch'::timestamptz + c.pay_by_ms * interval '1 ms', o.pay_by),
+            reference = CASE WHEN c.pay_by_ms IS NULL THEN o.reference ELSE c.reference END,
+            replaced_by = CASE WHEN c.pay_by_ms IS NULL THEN o.replaced_by ELSE c.replaced_by END,
+            note = CASE WHEN c.note IS NULL THEN o.note ELSE nullif(c.note, '') END
         FROM jsonb_to_recordset(totals)
             AS c(id bigint, shard integer, amount bigint, extras jsonb, paid_with bigint, payment_pending boolean,
-                 extras_version bigint, exchanges_closed boolean)
-        WHERE o.id = c.id AND o.shard = c.shard
-          AND (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version, o.exchanges_closed)
-              IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version, c.exchanges_closed);
+                 extras_version bigint, exchanges_closed boolean, refunded_amount bigint, pay_by_ms bigint, reference text,
+                 replaced_by bigint, note text)
+        WHERE o.id = ANY (ARRAY[c.id]) AND o.shard = c.shard AND holdfast.is_within(o.shard, span)
+          AND (c.refunded_amount IS NOT NULL OR c.pay_by_ms IS NOT NULL
+               OR (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version, o.exchanges_closed)
+                  IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version, c.exchanges_closed));
+    IF totals @? '$[*].units' THEN
+        UPDATE holdfast.order_lines l SET refunded = c.units[l.line]
+            FROM jsonb_to_recordset(totals) AS c(id bigint, shard integer, units integer[])
+            WHERE c.units IS NOT NULL AND l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard AND holdfast.is_within(l.shard, span)
+              AND l.refunded <> c.units[l.line];
+    END IF;
 END $$;
 
 -- Eligibilities as they are now, one per sale and user, only ever forward.
@@ -108,7 +145,8 @@ BEGIN
     END IF;
 END $$;
 
--- What an order has given back in all, by line in their order.
+-- What an order has given back in all, by line in their order. Nodes that know schema 35 use put_totals instead of this function
+-- and the next two.
 CREATE OR REPLACE FUNCTION holdfast.put_refund(of_order bigint, of_shard integer, new_amount bigint, units integer[])
 RETURNS void
 LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
@@ -214,9 +252,10 @@ BEGIN
     FROM holdfast.outbox o WHERE o.sequence = of_sequence AND o.shard = of_shard;
 END $$;
 
--- What an event says of a refund. Events of before refunds in part give everything back.
-CREATE OR REPLACE FUNCTION holdfast.refund_of(x holdfast.outbox) RETURNS holdfast.refunds
-LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
+-- What an event says of a refund. Events of before refunds in part give everything back. It returns a set of one row and has no
+-- settings, so that PostgreSQL inlines it.
+CREATE OR REPLACE FUNCTION holdfast.refund_row(x holdfast.outbox) RETURNS SETOF holdfast.refunds
+LANGUAGE sql STABLE AS $$
     SELECT holdfast.order_id(x.aggregateid), x.sequence, x.shard,
            coalesce(x.payload ->> 'refunded_now', x.payload ->> 'amount')::bigint, x.payload ->> 'currency',
            (SELECT coalesce(jsonb_agg(jsonb_build_object('sku', l.line -> 'sku', 'quantity', l.quantity) ORDER BY l.at), '[]')
@@ -227,29 +266,81 @@ LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
            x.payload ->> 'by', x.log_index
 $$;
 
--- The event and its refund are one transaction, whatever version of the persister writes it. Some writers insert an order that is
--- refunded already, and do not say how much it gave back: the event does, in the same transaction and after the order's row.
--- The nodes keep only a hash of a payment's ID, so the event gets that ID here. A BEFORE trigger would slow down every COPY.
+-- Lists the refund events of a statement for keep_refunds, in settings that end with the transaction. A transition table or a
+-- BEFORE trigger would slow down every COPY.
 CREATE OR REPLACE FUNCTION holdfast.keep_refund() RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_custom_plan AS $$
+LANGUAGE plpgsql AS $$
 DECLARE
-    refunded_order bigint := holdfast.order_id(NEW.aggregateid);
+    list text; -- An assignment is cheaper than PERFORM.
 BEGIN
-    INSERT INTO holdfast.refunds SELECT (holdfast.refund_of(NEW)).* ON CONFLICT DO NOTHING;
-    UPDATE holdfast.outbox x SET payload = x.payload || jsonb_build_object('payment', p.payment_id)
-        FROM (SELECT y.payment_id FROM holdfast.payments y
-              WHERE y.order_id = refunded_order AND y.shard = NEW.shard AND y.outcome IN ('paid', 'refund_due')
-                AND y.sequence < NEW.sequence
-              ORDER BY y.sequence DESC LIMIT 1) p
-        WHERE x.sequence = NEW.sequence AND x.shard = NEW.shard AND NOT x.payload ? 'payment';
-    IF NEW.type = 'order.refunded' THEN
+    list := set_config('holdfast.refund_events', concat(current_setting('holdfast.refund_events', true), ',', NEW.sequence), true);
+    list := set_config('holdfast.refund_shards', concat(current_setting('holdfast.refund_shards', true), ',', NEW.shard), true);
+    RETURN NULL;
+END $$;
+
+-- Writes the refunds of those events that are within the span, with the settings of keep_refunds. The nodes keep only a hash of a
+-- payment's ID, so the event gets that ID here. Some writers insert an order that is refunded already, and do not say how much it
+-- gave back: the event does, in the same transaction and after the order's row.
+CREATE OR REPLACE FUNCTION holdfast.write_refunds(sequences bigint[], shards integer[], span integer[]) RETURNS void
+LANGUAGE plpgsql AS $$
+DECLARE
+    ids bigint[];
+BEGIN
+    WITH events AS MATERIALIZED (
+        SELECT r.*, x.type
+        FROM unnest(sequences, shards) AS c(sequence, shard)
+        JOIN holdfast.outbox x ON x.sequence = ANY (ARRAY[c.sequence]) AND x.shard = c.shard AND holdfast.is_within(x.shard, span)
+        CROSS JOIN LATERAL holdfast.refund_row(x) r
+        WHERE holdfast.is_within(c.shard, span)
+    ), kept AS (
+        INSERT INTO holdfast.refunds
+            SELECT order_id, sequence, shard, amount, currency, units, restocked, reason, refunded_at, refunded_by, log_index
+            FROM events ON CONFLICT DO NOTHING
+    ), paid AS MATERIALIZED (
+        SELECT e.sequence, e.shard, p.payment_id FROM events e CROSS JOIN LATERAL (
+            SELECT y.payment_id FROM holdfast.payments y
+            WHERE y.order_id = e.order_id AND y.shard = e.shard AND holdfast.is_within(y.shard, span)
+              AND y.outcome IN ('paid', 'refund_due') AND y.sequence + 0 < e.sequence -- + 0: not by the primary key
+            ORDER BY y.sequence + 0 DESC LIMIT 1) p
+    ), named AS (
+        UPDATE holdfast.outbox x SET payload = x.payload || jsonb_build_object('payment', p.payment_id)
+            FROM paid p
+            WHERE x.sequence = ANY (ARRAY[p.sequence]) AND x.shard = p.shard AND holdfast.is_within(x.shard, span)
+              AND NOT x.payload ? 'payment'
+    ), completed AS (
         UPDATE holdfast.orders o SET refunded_amount = o.amount
-            WHERE o.id = refunded_order AND o.shard = NEW.shard AND o.status = 'refunded'
-              AND (o.refunded_amount <> o.amount OR o.amount = 0); -- of a free one the lines tell
-        IF FOUND THEN
-            UPDATE holdfast.order_lines l SET refunded = l.quantity
-                WHERE l.order_id = refunded_order AND l.shard = NEW.shard AND l.refunded <> l.quantity;
-        END IF;
+            FROM events e
+            WHERE o.id = ANY (ARRAY[e.order_id]) AND o.shard = e.shard AND holdfast.is_within(o.shard, span)
+              AND e.type = 'order.refunded' AND o.status = 'refunded'
+              AND (o.refunded_amount <> o.amount OR o.amount = 0) -- of a free one the lines tell
+            RETURNING o.id, o.shard
+    )
+    SELECT array_agg(c.id), array_agg(c.shard) INTO ids, shards FROM completed c;
+    IF ids IS NOT NULL THEN
+        UPDATE holdfast.order_lines l SET refunded = l.quantity
+            FROM unnest(ids, shards) AS c(id, shard)
+            WHERE l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard AND holdfast.is_within(l.shard, span)
+              AND l.refunded <> l.quantity;
+    END IF;
+END $$;
+
+-- The event and its refund are one transaction, whatever version of the persister writes it.
+CREATE OR REPLACE FUNCTION holdfast.keep_refunds() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan SET jit = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
+DECLARE
+    sequences bigint[] := string_to_array(substr(current_setting('holdfast.refund_events', true), 2), ',');
+    shards    integer[] := string_to_array(substr(current_setting('holdfast.refund_shards', true), 2), ',');
+BEGIN
+    IF sequences[1] IS NULL THEN
+        RETURN NULL;
+    END IF;
+    PERFORM set_config('holdfast.refund_events', '', true), set_config('holdfast.refund_shards', '', true);
+    IF (SELECT c.shards FROM holdfast.cluster c) > 128 THEN -- A plan for all partitions could exhaust the server's locks.
+        SET LOCAL plan_cache_mode = force_custom_plan;
+        PERFORM holdfast.write_refunds(sequences, shards, ARRAY[s, s]) FROM unnest(shards) AS s GROUP BY s;
+    ELSE
+        PERFORM holdfast.write_refunds(sequences, shards, holdfast.span_of(shards));
     END IF;
     RETURN NULL;
 END $$;
