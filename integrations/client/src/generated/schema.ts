@@ -170,6 +170,14 @@ export interface paths {
          *     The gateway chooses `next_ms` so that pages stay current without all polling at the same moment. It is minutes when the
          *     sale is far off and seconds while the sale runs, and it grows with the number of polling pages.
          *
+         *     With `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve. Its `phase`
+         *     and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
+         *
+         *     - Immediately, if the entry has a `rank` and its offer's `line_heads` no longer show that it waits. If they do not show
+         *       that in this response, follow `next_ms`.
+         *     - `watch.delay_ms` after `watch.until`, or after a change of the sale's `version` or `eligibility_exhausted`.
+         *     - After the buyer has acted, when the page gets the focus, and every five minutes.
+         *
          *     A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
          *     `?min_index=` (docs/reference/http-api.md). The figures in `sale` include the `order` in the same response and
          *     everything up to the response's `Holdfast-Log-Index`.
@@ -1993,6 +2001,18 @@ export interface components {
             sold_out?: boolean;
             /** @description true if the SKU has parts, which other offers may share: do not add up its figures */
             has_parts?: boolean;
+            /** @description how far the waiting line has been served; absent if nobody waits, in lists, on the administration listener, and in a draw that is not done or hides its figures */
+            line_heads?: components["schemas"]["LineHead"][];
+        };
+        /** @description No entry for this SKU with at least this rank and at least this quantity has been served. */
+        LineHead: {
+            /** @description the sort key of a waiting entry; a lower one is served first */
+            rank: string;
+            /**
+             * Format: int64
+             * @description the number of units
+             */
+            quantity: number;
         };
         OfferPut: {
             /** @description the SKU */
@@ -2033,6 +2053,8 @@ export interface components {
             readonly sold_out?: boolean;
             /** @description true if the SKU has parts, which other offers may share: do not add up its figures */
             readonly has_parts?: boolean;
+            /** @description how far the waiting line has been served; absent if nobody waits, in lists, on the administration listener, and in a draw that is not done or hides its figures */
+            readonly line_heads?: components["schemas"]["LineHead"][];
         };
         OneOfferPut: {
             /** @description the SKU */
@@ -2073,6 +2095,8 @@ export interface components {
             readonly sold_out?: boolean;
             /** @description true if the SKU has parts, which other offers may share: do not add up its figures */
             readonly has_parts?: boolean;
+            /** @description how far the waiting line has been served; absent if nobody waits, in lists, on the administration listener, and in a draw that is not done or hides its figures */
+            readonly line_heads?: components["schemas"]["LineHead"][];
         };
         /** @description a JSON merge patch (RFC 7396): omitted fields are unchanged, and `null` resets an optional field to its default */
         OneOfferPatch: {
@@ -2114,6 +2138,8 @@ export interface components {
             readonly sold_out?: boolean;
             /** @description true if the SKU has parts, which other offers may share: do not add up its figures */
             readonly has_parts?: boolean;
+            /** @description how far the waiting line has been served; absent if nobody waits, in lists, on the administration listener, and in a draw that is not done or hides its figures */
+            readonly line_heads?: components["schemas"]["LineHead"][];
         };
         OfferWritten: {
             /** @description the sale */
@@ -2304,6 +2330,8 @@ export interface components {
              * @description the number of eligible users
              */
             eligibilities_granted?: number;
+            /** @description true if the sale's limits allow no further eligibility; absent otherwise */
+            eligibility_exhausted?: boolean;
             /**
              * Format: int64
              * @description all accepted orders, whatever their current status
@@ -2495,6 +2523,8 @@ export interface components {
              * @description the number of eligible users
              */
             readonly eligibilities_granted?: number;
+            /** @description true if the sale's limits allow no further eligibility; absent otherwise */
+            readonly eligibility_exhausted?: boolean;
             /**
              * Format: int64
              * @description all accepted orders, whatever their current status
@@ -2684,6 +2714,8 @@ export interface components {
              * @description the number of eligible users
              */
             readonly eligibilities_granted?: number;
+            /** @description true if the sale's limits allow no further eligibility; absent otherwise */
+            readonly eligibility_exhausted?: boolean;
             /**
              * Format: int64
              * @description all accepted orders, whatever their current status
@@ -3932,6 +3964,21 @@ export interface components {
             can_enter?: boolean;
             /** @description a claim (docs/guides/token-claims.md) that the token needs for the next step, or null; absent for API keys */
             claim_needed?: string | null;
+            /** @description present if a page with a user token can poll the public sale instead */
+            watch?: {
+                /** @description the buyer's `state` while the sale is not paused */
+                state: string;
+                /**
+                 * Format: date-time
+                 * @description when to ask again even if the sale has not changed
+                 */
+                until: string;
+                /**
+                 * Format: int64
+                 * @description how long to wait after that time or a change, so that a crowd does not ask at once
+                 */
+                delay_ms: number;
+            };
             /** @description the buyer's eligibility, if there is one */
             eligibility?: components["schemas"]["Eligibility"];
             /** @description the buyer's most relevant order, if there is one */
@@ -3997,6 +4044,8 @@ export interface components {
              * @description when the user entered
              */
             entered_at?: string;
+            /** @description the sort key of a waiting entry; a lower one is served first */
+            rank?: string;
             /**
              * Format: int64
              * @description entries with an earlier rank; absent before the draw
