@@ -126,11 +126,15 @@ enum webhook_result webhook_verify(const struct webhook_secrets *s, struct str i
         timestamp.len > 12 || !str_to_u64(timestamp, &at)) {
         return WEBHOOK_MALFORMED;
     }
+    uint8_t computed[WEBHOOK_SECRETS_MAX][crypto_auth_hmacsha256_BYTES];
+    for (size_t i = 0; i < s->count; i++) {
+        compute(s, i, id, timestamp, body, computed[i]);
+    }
     const char *p = signature.ptr, *end = p + signature.len;
     while (p < end && !good) {
         const char *space = memchr(p, ' ', (size_t)(end - p));
         const char *stop = space != NULL ? space : end;
-        uint8_t given[crypto_auth_hmacsha256_BYTES], computed[crypto_auth_hmacsha256_BYTES];
+        uint8_t given[crypto_auth_hmacsha256_BYTES];
         size_t size;
         const char *decoded;
         if (stop - p > 3 && memcmp(p, "v1,", 3) == 0 &&
@@ -138,8 +142,7 @@ enum webhook_result webhook_verify(const struct webhook_secrets *s, struct str i
                               &decoded, sodium_base64_VARIANT_ORIGINAL) == 0 &&
             decoded == stop && size == sizeof given) {
             for (size_t i = 0; i < s->count && !good; i++) {
-                compute(s, i, id, timestamp, body, computed);
-                good = sodium_memcmp(given, computed, sizeof given) == 0;
+                good = sodium_memcmp(given, computed[i], sizeof given) == 0;
             }
         }
         p = stop + (space != NULL ? 1 : 0);
