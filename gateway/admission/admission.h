@@ -11,7 +11,7 @@
  * Workers count limits together, in shared memory. Each has its own places and shares them out by itself, so a request
  * that meets no limit touches nothing shared.
  *
- * Happy path: admission_announce if a body follows the head → admission_enter when the request is complete →
+ * Happy path: admission_announce if it may have to wait after its head → admission_enter when the request is complete →
  * it runs → admission_leave.
  *
  * Knows no route and no HTTP: routes are numbers, names are hashes. */

@@ -152,13 +152,14 @@ static void add_candidate(struct candidates *list, struct connection *c,
     }
     /* During its handshake, a client at a priority listener cannot have shown an API key yet. */
     bool may_be_trusted = c->listener->priority && connection_tls_is_incomplete(c);
+    bool is_running = stream != NULL && stream->stage == STAGE_RUNNING; /* it may be an order */
     if (size > 0) {
         list->items[list->count++] = (struct candidate){
             .connection = c,
             .stream = stream,
             .size = size,
             .client = client.name != 0 ? client.name : (uintptr_t)c->peer,
-            .is_spared = client.is_trusted || may_be_trusted,
+            .is_spared = client.is_trusted || may_be_trusted || is_running,
         };
     }
 }

@@ -88,7 +88,8 @@ static void announce(struct exchange *x)
 {
     const struct http_request *r = &x->http.request;
     bool is_webhook = is_payment_event(x) || x->ticket.class == CLASS_FORWARD_EVENTS;
-    if ((r->chunked || r->content_length > 0) && !is_webhook) {
+    bool may_wait = r->chunked || r->content_length > 0 || x->http.http2_stream != NULL;
+    if (may_wait && !is_webhook) {
         x->refusal = problem_of(
             admission_announce(&x->gateway->admission, &x->ticket, sale_in_path(x), uv_hrtime()));
     }

@@ -42,7 +42,7 @@ class Page(Buyer):
         self.wait(sees)
 
     def count(self, path):
-        return self.run(f"return performance.getEntriesByType('resource').filter(r => new URL(r.name).pathname === {path!r}).length")
+        return self.run("return performance.getEntriesByType('resource').map(r => new URL(r.name).pathname)").count(path)
 
     def questions(self):
         return self.count(self.path + "/me")

@@ -129,6 +129,15 @@ def test_unread_responses_delay_only_their_client(stage):
         assert not client.streams[unread[-1]].fields
 
 
+def test_queued_requests_keep_to_the_share_of_their_client(stage):
+    stage.restart("--requests-max", "64")
+    with beside_an_order(stage, PROXY) as client:
+        open_only_small_windows(client)
+        numbers = [client.start("GET", "/openapi.json", [STRANGER]) for _ in range(90)]
+        assert client.answer(numbers[-1]).status == 429
+    stage.restart()
+
+
 def test_unread_responses_are_evicted_alone(stage):
     with beside_an_order(stage, PROXY) as client:
         open_only_small_windows(client)
