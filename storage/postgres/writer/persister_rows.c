@@ -527,7 +527,7 @@ static void put_eligibilities(struct persister_parameters *p, const struct persi
     }
 }
 
-/* For schemas before SCHEMA_BATCHES. */
+/* For schemas before SCHEMA_BATCHES, and for very many shards. */
 static void put_refund(struct persister_rows *r, const struct merged *m)
 {
     const struct persister_event *e = m->gave_back;

@@ -40,7 +40,7 @@ extern const char *const persister_put_eligibilities_sql;
 struct persister_merge; /* scratch: what becomes of each order and eligibility */
 
 struct persister_rows {
-    bool has_batches;               /* set by the caller: the database has SCHEMA_BATCHES */
+    bool has_batches;               /* set by the caller: use the batches of SCHEMA_BATCHES */
     struct text copies[COPY_COUNT]; /* whole COPY streams; to be sent only if copy_rows is not 0 */
     size_t copy_rows[COPY_COUNT];
     struct persister_parameters change_orders, put_eligibilities;

@@ -39,6 +39,8 @@
 #include "storage/postgres/writer/persister_escape.h"
 #include "storage/postgres/writer/persister_missing.h"
 
+#define BATCHED_SHARDS_MAX 128 /* a batch of refunds locks the order lines of every shard */
+
 #define COMPARED_MAX 65536 /* events at the start of a stream that PostgreSQL has already */
 #define MISSING_MAX  65536 /* events after an order had no row in which others may have none */
 
@@ -315,7 +317,7 @@ void stream_build(struct stream *s, const struct persister_event *const *events,
         struct persister_rows *rows = &run->rows[slot];
         uint32_t first = s->offsets[run->first_shard], end = s->offsets[run->end_shard];
         write_begin(s, run, w, &run->begin[slot]);
-        rows->has_batches = s->schema >= SCHEMA_BATCHES;
+        rows->has_batches = s->schema >= SCHEMA_BATCHES && s->shards <= BATCHED_SHARDS_MAX;
         persister_rows_build(rows, s->cluster_id, s->sorted + first, end - first);
         if (count > 0 && events[0]->sequence <= s->missing_until) {
             persister_missing_write(&rows->missing, rows->merge, s->sorted + first, end - first);
