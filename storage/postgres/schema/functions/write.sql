@@ -84,7 +84,8 @@ BEGIN
     IF 'refunded' = ANY (statuses) THEN
         UPDATE holdfast.order_lines l SET refunded = l.quantity
             FROM unnest(ids, shards, statuses) AS c(id, shard, status)
-            WHERE c.status = 'refunded' AND l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard AND holdfast.is_within(l.shard, span);
+            WHERE c.status = 'refunded' AND l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard
+              AND holdfast.is_within(l.shard, span);
     END IF;
 END $$;
 
