@@ -165,7 +165,9 @@ bool turns_are_owed(const struct engine *e, uint32_t sale)
     return format_in_force(e, 6) ? turn_is_owed(e, sale) : turn_older_is_owed(e, sale);
 }
 
-int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
+/* INT64_MAX: all sales with entries for the part are over. */
+static int64_t next_change_ms(const struct engine *e, uint32_t part, struct turn t,
+                              bool only_offered)
 {
     /* Older formats keep all units, so later sales cannot matter meanwhile. */
     bool keeps_all = t.kept_for != 0 && !format_in_force(e, 6);
@@ -174,16 +176,22 @@ int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
     for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0 && sale <= last_sale;) {
         const struct sale *s = sale_at(e, sale);
         int64_t next_ms = e->root->time_ms < s->opens_ms ? s->opens_ms : s->closes_ms;
-        if (sale_phase_at(s, e->root->time_ms) != SALE_CLOSED && next_ms < change_ms) {
+        if (sale_phase_at(s, e->root->time_ms) != SALE_CLOSED && next_ms < change_ms &&
+            (!only_offered || sale_offers_part(e, sale, part))) {
             change_ms = next_ms;
         }
     }
     return change_ms;
 }
 
+int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
+{
+    return next_change_ms(e, part, t, true);
+}
+
 void turns_rest(struct engine *e, uint32_t part, struct turn t)
 {
-    int64_t change_ms = turns_change_ms(e, part, t);
+    int64_t change_ms = next_change_ms(e, part, t, false);
     if (change_ms == INT64_MAX) {
         forget(e, part);
         return;
