@@ -33,7 +33,6 @@ ALTER TABLE IF EXISTS holdfast.pruned
 
 DROP FUNCTION IF EXISTS holdfast.put_details(bigint, integer, bigint, text);
 DROP FUNCTION IF EXISTS holdfast.erase_payment_texts(text, integer);
-DROP FUNCTION IF EXISTS holdfast.refund_of(holdfast.outbox);
 
 -- A view of the shop may depend on the former sink_status. It keeps that function, under another name.
 DO $$

@@ -267,6 +267,12 @@ LANGUAGE sql STABLE AS $$
            x.payload ->> 'by', x.log_index
 $$;
 
+-- Its former name, on which a view of the shop may depend.
+CREATE OR REPLACE FUNCTION holdfast.refund_of(x holdfast.outbox) RETURNS holdfast.refunds
+LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
+    SELECT * FROM holdfast.refund_row(x)
+$$;
+
 -- Lists the refund events of a statement for keep_refunds, in settings that end with the transaction. A transition table or a
 -- BEFORE trigger would slow down every COPY.
 CREATE OR REPLACE FUNCTION holdfast.keep_refund() RETURNS trigger
