@@ -23,7 +23,7 @@ from gateway_harness import Wire
 from processes import wait
 
 BUILD = harness.build()
-WAIT_S = 150  # so that the gateway closes the idle connection before the last minute
+WAIT_S = 190  # the first poll comes after half of this, when the gateway has closed the idle connection
 LAST_SECONDS = 5
 SHOP_PORT = 8000
 PRODUCT_PAGE = """<!doctype html><html lang="en"><title>shop</title><holdfast-sale sale="launch"></holdfast-sale>
@@ -82,15 +82,17 @@ def buy(is_embedded):
         def paths():
             found = [line["path"] for line in map(json.loads, log.read_text().splitlines()) if "path" in line]
             found = [path for path in found if path not in ("/metrics", "/readyz")]
-            return found[:found.index(whole_buyer.ORDER) + 2] if whole_buyer.ORDER in found[:-1] else None
+            with contextlib.suppress(ValueError):
+                return found[:found.index("/v1/sales/launch/me", found.index(whole_buyer.ORDER)) + 1]
+            return None
 
-        return before_opening - before, wait("the order and the next poll are logged", paths), files
+        return before_opening - before, wait("the order and the next status are logged", paths), files
 
 
 def test_hosted_page():
     made, paths, files = buy(is_embedded=False)
     seen, expected = made + collections.Counter(paths), collections.Counter(whole_buyer.steps("launch", files, http2=True))
-    assert abs(seen.pop("/v1/sales/launch/me") - expected.pop("/v1/sales/launch/me")) <= 2, paths
+    assert abs(seen.pop("/v1/sales/launch") - expected.pop("/v1/sales/launch")) <= 2, paths
     assert seen == expected, f"the benchmark has {expected}, but Chromium {seen}"
 
 

@@ -7,7 +7,7 @@ import urllib.parse
 
 CONNECT, RESUME = "connect", "resume"  # a new connection with a full handshake, or with a resumed one
 ORDER = "/v1/orders"
-POLLS = 3  # from the last minute to the opening; one to four, depending on the random moment of the first
+POLLS = 3  # of the public sale in 150 s; two to four, depending on the moment at which the page reads its status again
 
 
 def files_of(html: str, sale: str) -> list[str]:
@@ -16,8 +16,8 @@ def files_of(html: str, sale: str) -> list[str]:
 
 def steps(sale: str, files: list[str], http2: bool) -> list[str]:
     """Connections and paths. Chromium opens two connections before it knows whether one is enough."""
-    page, me = f"/s/{sale}", f"/v1/sales/{sale}/me"
+    page, view, me = f"/s/{sale}", f"/v1/sales/{sale}", f"/v1/sales/{sale}/me"
     first, second, *others = files
     arrival = ([CONNECT, CONNECT, page, *files] if http2 else
                [CONNECT, page, CONNECT, first, RESUME, second, RESUME, *others])
-    return [*arrival, me, RESUME, *[me] * POLLS, ORDER, me]
+    return [*arrival, me, RESUME, *[view] * POLLS, me, ORDER, me]
