@@ -8,10 +8,14 @@ from collections.abc import Iterator
 from processes import Process, free_port, wait
 
 RULES = pathlib.Path(__file__).resolve().parents[2] / "packaging/examples/nginx/cache-rules.conf"
+LOGGED_HEADERS = ("Accept-Encoding", "Accept-Language", "Authorization", "Origin", "Holdfast-First-Try",
+                  "Access-Control-Request-Headers")
 CONFIGURATION = """daemon off; master_process off; pid pid; error_log stderr warn;
 events {{ worker_connections 4096; }}
 http {{
-    access_log off;
+    log_format requests "$request_method|$request_uri|{headers}";
+    access_log {log};
+    keepalive_requests 100000000; keepalive_timeout 1h;
     client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
     proxy_cache_path cache keys_zone=holdfast_cache:1m;
     upstream holdfast {{ server 127.0.0.1:{gateway_port}; keepalive 128; keepalive_timeout 30s; }}
@@ -34,11 +38,14 @@ def is_listening(port: int) -> bool:
 
 
 @contextlib.contextmanager
-def cache_before(gateway_port: int) -> Iterator[int]:
-    """Yields the port of the cache."""
+def cache_before(gateway_port: int, log: pathlib.Path | None = None) -> Iterator[int]:
+    """Yields the port of the cache. The log gets the method, path and LOGGED_HEADERS of each request."""
     port = free_port()
+    headers = "|".join("$http_" + name.lower().replace("-", "_") for name in LOGGED_HEADERS)
+    configuration = CONFIGURATION.format(port=port, gateway_port=gateway_port, rules=RULES, headers=headers,
+                                         log=f'"{log}" requests' if log else "off")
     with tempfile.TemporaryDirectory(prefix="holdfast-cache-") as folder:
-        pathlib.Path(folder, "nginx.conf").write_text(CONFIGURATION.format(port=port, gateway_port=gateway_port, rules=RULES))
+        pathlib.Path(folder, "nginx.conf").write_text(configuration)
         nginx = Process("nginx", ["nginx", "-p", folder, "-c", "nginx.conf"])
         try:
             wait("nginx listens", lambda: is_listening(port))
