@@ -19,11 +19,11 @@ import time
 import harness
 from buyers import browser
 from clients.sale_tab import EarlierTab
+from clients.waiting_shop import DRAW, DROP, FAR_BACK, LINE, WaitingShop
 from cluster import Cluster
 from earlier_build import build_of
 from gateway_harness import Answer
 from nginx_cache import LOGGED_HEADERS, cache_before
-from waiting_shop import DRAW, DROP, FAR_BACK, LINE, WaitingShop
 
 WAIT_S, DRAW_S = 120, 15  # before the opening
 RANDOM = 0.25
