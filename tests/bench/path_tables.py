@@ -1,6 +1,5 @@
 """Turns the results of whole_path.py into tables."""
 import json
-import math
 import re
 import statistics
 from collections.abc import Callable, Iterator, Sequence
@@ -201,19 +200,3 @@ def headline(results: Results) -> str:
         row("p99 at that rate", "multiplexed", "rival", p99, itemgetter("p99_ms")),
         row("CPU time per order", "multiplexed", "rival", total, cpu),
         row("CPU time per buyer, against nginx alone sending the same bytes", "buyer", "nginx", total, cpu)])
-
-
-def sizing(results: Results) -> str:
-    """sizing.md explains the formulas."""
-    order, buyer = (processes(results["parts"][part]["holdfast"]) for part in ("order", "buyer"))
-    rows = []
-    for shown, people in (("10,000", 10**4), ("1 million", 10**6), ("14 million", 14 * 10**6)):
-        requests, visits = people, people // 20
-        cores = math.ceil(2 * (requests * order["gateway"] + visits * buyer["gateway"]) / 1e6)
-        decided = min(people / 4, 1e6 / order["leader"])
-        leader_s = round(decided * order["leader"] / 1e6, 3)
-        rows.append([shown, f"{requests:,}", f"{visits:,}", f"{cores:,}", f"{leader_s:.2g} s" + " (saturated)" * (leader_s >= 1),
-                     f"{decided * order['PostgreSQL'] / 1e6:.2g} s",
-                     f"{math.ceil(2 * leader_s) + 1} cores, {round(4 + 0.15 * people / 1e6 + 0.49)} GB"])
-    return table(("People", "Requests in that second", "New visitors in that second", "Cores for gateways", "Leader's CPU time",
-                  "PostgreSQL's CPU time", "Each of three nodes"), rows)

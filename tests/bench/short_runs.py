@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A moment of each command that docs/reference/benchmarks.md names: the figures mean nothing, but the commands work.
 
-Usage: short_runs.py BUILD PART     PART: path, peers, orders, everything, crowd, database, programs or page
+Usage: short_runs.py BUILD PART     PART: path, peers, orders, everything, crowd, waiting, database, programs or page
 
 page: the page names no command that is missing here. Programs that are not installed are a failure: tools/setup test
 installs them.
@@ -35,10 +35,13 @@ RUNS = {
     "orders": {"tests/bench/measure.py encryption": MEASURE + "encryption",
                "tests/bench/measure.py rush": MEASURE + "rush",
                "tests/bench/backup_cost.py build-demo": "tests/bench/backup_cost.py BUILD --short --rate 1000",
+               "tests/bench/distant_nodes.py": "tests/bench/distant_nodes.py --build BUILD --short",
                "tests/bench/measure.py p4": MEASURE + "p4"},
     "everything": {"tests/bench/measure.py --out results.jsonl": MEASURE + "--out EMPTY/results.jsonl p6 p7"},
     "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients")} | {
         "tests/bench/crowd.py --build build-demo pages": CROWD + "pages"},
+    "waiting": {"tests/bench/waiting.py --than OTHER-BUILD --out waiting.json":
+                    "tests/bench/waiting.py --build BUILD --than BUILD --short --out EMPTY/waiting.json"},
     "database": {"tests/bench/backup_cycle.py build-demo": "tests/bench/backup_cycle.py BUILD --short --rate 1000",
                  "tests/bench/old_orders.py build-demo --reads 5000": "tests/bench/old_orders.py BUILD --orders 6400 --reads 50",
                  "tests/bench/moving_shard.py build --orders 300000": "tests/bench/moving_shard.py BUILD --orders 100",
