@@ -1,4 +1,4 @@
-/* One open sale page: it does what gateway/pages/sale/element.js does, and waits as long.
+/* One open sale page that polls the buyer's status as often as next_ms allows; see pages.h.
  *
  * A page can have a poll and an order in flight at the same time, so it is two people of the
  * crowd: number 2n polls for page n, and number 2n + 1 orders. */

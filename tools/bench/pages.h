@@ -1,8 +1,9 @@
 /* pages: thousands of open sale pages, through the opening of a sale for which all of them press the button.
  *
- * Each page has a user and a token of its own, and does what gateway/pages/sale/element.js does: it asks for its state,
+ * Each page has a user and a token of its own, and does what the page of release 0.4.0 does: it asks for its state,
  * asks again when the answer says so, turns the button on when the time has come, orders under a key of its own, repeats an order
  * without an answer, and asks for its state after that. Some programs listen to the sale's events, too.
+ * Today's page polls the public sale instead, which costs the nodes less; tests/bench/waiting.py imitates that.
  *
  *     asks … asks … │opening│ asks, orders ──(no answer: the same order again)──→ knows → asks
  *
