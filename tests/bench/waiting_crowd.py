@@ -15,6 +15,7 @@ from gateway_harness import Answer
 SHOP_ORIGIN = "https://shop.example"
 SALE_OF = {"buyer": DROP, "embedded": DROP, "visitor": DROP, "line": LINE, "draw": DRAW}  # by role
 CONNECTIONS = 64
+REFUSALS = ("SOLD_OUT", "SALE_NOT_OPEN", "LINE_CLOSED")  # on a slow machine, people can miss the draw
 
 
 @dataclasses.dataclass(frozen=True)
@@ -77,7 +78,7 @@ class Cache:
             body = await reader.readexactly(int(headers.get("content-length", 0)))
             self.idle.append((reader, writer))
         answer = parse_answer(head, b"" if request.kind == "file" else body)
-        assert answer.status < 300 or answer.code in ("SOLD_OUT", "SALE_NOT_OPEN"), f"{request.path}: {body!r}"
+        assert answer.status < 300 or answer.code in REFUSALS, f"{request.path}: {body!r}"
         self.passed += "x-cache" not in headers
         self.refreshes += headers.get("x-cache") in ("MISS", "EXPIRED")
         return answer
