@@ -30,7 +30,7 @@ sys.path[:0] = [str(measure.TOP / "tools/local"), str(measure.TOP / "tests/suppo
 from clients.metrics import metric, metrics  # noqa: E402
 from clients.waiting_shop import DROP, SALES, WaitingShop  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from nginx_cache import cache_before  # noqa: E402
+from clusters.nginx_cache import cache_before  # noqa: E402
 from waiting_crowd import SALE_OF, SHOP_ORIGIN, Crowd, Plan  # noqa: E402
 
 SHORT = Plan(arrivals=2, wait=24, draw=2, rush=1, payment=2, turn=3, settle=3, steady=12, stay=40)

@@ -10,7 +10,7 @@ import harness
 from buyers import Buyer, browser, browsers, check_log, orders_of, run
 from clients.times import at
 from earlier_build import build_of
-from nginx_cache import cache_before
+from clusters.nginx_cache import cache_before
 from processes import free_port
 
 GATEWAY_PORT = free_port()

@@ -23,7 +23,7 @@ from clients.waiting_shop import DRAW, DROP, FAR_BACK, LINE, WaitingShop
 from cluster import Cluster
 from earlier_build import build_of
 from gateway_harness import Answer
-from nginx_cache import LOGGED_HEADERS, cache_before
+from clusters.nginx_cache import LOGGED_HEADERS, cache_before
 
 WAIT_S, DRAW_S = 120, 15  # before the opening
 RANDOM = 0.25

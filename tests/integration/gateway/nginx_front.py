@@ -22,7 +22,7 @@ from clusters.signals import frozen
 from clusters.further_gateway import FurtherGateway, ordering
 from gateway_harness import Wire
 from gateway_refuses import FIRST, warm
-from nginx_cache import RULES
+from clusters.nginx_cache import RULES
 from processes import PATIENCE_S, Process, free_port, wait
 
 EXAMPLE = harness.ROOT / "packaging/examples/nginx/holdfast.conf"

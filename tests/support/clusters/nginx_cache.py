@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from processes import Process, free_port, wait
 
-RULES = pathlib.Path(__file__).resolve().parents[2] / "packaging/examples/nginx/cache-rules.conf"
+RULES = pathlib.Path(__file__).resolve().parents[3] / "packaging/examples/nginx/cache-rules.conf"
 LOGGED_HEADERS = ("Accept-Encoding", "Accept-Language", "Authorization", "Origin", "Holdfast-First-Try",
                   "Access-Control-Request-Headers")
 CONFIGURATION = """daemon off; master_process off; pid pid; error_log stderr warn;
