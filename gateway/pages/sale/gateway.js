@@ -10,11 +10,13 @@ export async function call(method, path, { token, key, body, first, lasting } = 
     if (key) headers["Idempotency-Key"] = key
     if (first) headers["Holdfast-First-Try"] = "1" /* so the gateway can refuse it by itself */
     if (body) headers["Content-Type"] = "application/json"
+    /* With "no-store", Chromium would repeat each preflight. A buyer's own responses forbid caching anyway. */
+    const cache = lasting || token ? "default" : "no-store"
     const end = new AbortController()
     setTimeout(() => end.abort(), PATIENCE_MS) /* without any effect on an answer that is there */
     try {
         const answer = await fetch(new URL(path, BASE), {
-            method, headers, body: body && JSON.stringify(body), cache: lasting ? "default" : "no-store", signal: end.signal,
+            method, headers, body: body && JSON.stringify(body), cache, signal: end.signal,
         })
         const content = answer.status === 204 ? {} : await answer.json()
         const good = answer.ok || content.code

@@ -53,6 +53,7 @@ class Tab:
         self.watch: Watch | None = None
         self.opened_ms = self.ahead_ms = self.lead_ms = self.written_at = 0.0
         self.written_index = 0
+        self.allowed_paths: set[str] = set()
         self.timer_ms = self.refresh_at = math.inf
         self.on_timer = self.ask
 
@@ -60,10 +61,15 @@ class Tab:
         """The cluster's time."""
         return self.clock_ms() + self.ahead_ms
 
+    def needs_preflight(self, path: str) -> bool:
+        is_new = path not in self.allowed_paths
+        self.allowed_paths.add(path)
+        return is_new
+
     async def call(self, kind: str, path: str, headers: dict[str, str] | None = None, body: str = "") -> Answer:
         method = "POST" if body else "GET"
         common = {**BROWSER, "Origin": self.link.origin} if self.link.origin else BROWSER
-        if self.link.origin and headers:  # Chromium does not cache the preflight of a "no-store" request
+        if self.link.origin and headers and self.needs_preflight(path):
             await self.send(Request("preflight", "OPTIONS", path, {
                 **common, "Access-Control-Request-Method": method,
                 "Access-Control-Request-Headers": ",".join(sorted(headers)).lower()}))
@@ -147,6 +153,9 @@ class Tab:
 
 class EarlierTab(Tab):
     """The page of release 0.4.0 at a gateway of that release, which never tells a buyer to watch."""
+
+    def needs_preflight(self, path: str) -> bool:
+        return True
 
     def follow_as_visitor(self, view: Answer) -> float:
         return 15000
