@@ -319,7 +319,8 @@ SCHEMAS: dict[str, Schema] = {
 
     "Offer": record(OFFER),
     "LineHead": record({"rank!": RANK, "quantity!": field(INT, "the number of units")},
-                       "No entry for this SKU with at least this rank and at least this quantity has been served."),
+                       "No entry for this SKU with at least this rank and at least this quantity has been served.",
+                       additionalProperties=True),
     "OfferPut": body({"sku!": "Id", **OFFER_SETTINGS}, answer=OFFER),
     "OneOfferPut": body({"sku": "Id", **OFFER_SETTINGS}, answer=OFFER),
     "OneOfferPatch": patch({"sku": "Id", **OFFER_SETTINGS}, OFFER),

@@ -2013,6 +2013,8 @@ export interface components {
              * @description the number of units
              */
             quantity: number;
+        } & {
+            [key: string]: unknown;
         };
         OfferPut: {
             /** @description the SKU */
