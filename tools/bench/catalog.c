@@ -73,7 +73,7 @@ static int sku_create(struct target *t, const struct catalog *c, unsigned i)
         json_pack("{s:I,s:s}", "delta", (json_int_t)c->stock, "reason", "delivery"), NULL);
 }
 
-int catalog_create(struct target *t, const struct catalog *c)
+int catalog_create(struct target *t, struct catalog *c)
 {
     CHECK(c->skus_count >= 1 && c->skus_count <= CATALOG_SKUS_MAX);
     json_t *offers = json_array();
@@ -95,6 +95,7 @@ int catalog_create(struct target *t, const struct catalog *c)
         (int)c->orders_per_user, "eligibility_required", c->eligibility_opens_ms != 0,
         "late_payment", "accept_if_available", "offers", offers);
     CHECK(body != NULL);
+    c->created_ns = clock_monotonic_ns();
     if (c->eligibility_opens_ms != 0) {
         json_object_set_new(body, "eligibility_opens_at", time_json(c->eligibility_opens_ms));
         json_object_set_new(body, "eligibility_closes_at", time_json(c->eligibility_closes_ms));
@@ -158,7 +159,6 @@ int catalog_find_opening(struct target *t, const struct catalog *c, uint64_t *no
     char path[PATH_SIZE_MAX];
     struct answer a;
     snprintf(path, sizeof path, "/v1/sales/%s?consistency=strong", c->sale);
-    uint64_t asked_ns = clock_monotonic_ns();
     if (target_expect(t, TARGET_PUBLIC, "GET", path, NULL, NULL, &a) != 0) {
         return -1;
     }
@@ -173,8 +173,8 @@ int catalog_find_opening(struct target *t, const struct catalog *c, uint64_t *no
             path);
         return -1;
     }
-    /* The server read its clock somewhere between question and answer. */
-    *not_before_ns = asked_ns + (uint64_t)left_ms * 1000000;
+    /* The time is that of the last log entry, which can be the one that created the sale. */
+    *not_before_ns = c->created_ns + (uint64_t)left_ms * 1000000;
     *not_after_ns = clock_monotonic_ns() + (uint64_t)left_ms * 1000000;
     return 0;
 }

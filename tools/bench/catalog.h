@@ -25,6 +25,7 @@ struct catalog {
     const char *draw_source;
     uint64_t payment_timeout_ms, eligibility_limit;
     uint32_t orders_per_user, units_per_order;
+    uint64_t created_ns; /* set by catalog_create, just before it sends the sale */
 };
 
 /* A sale of one SKU that opens now, with a day to pay. Its names come from `name`, or, if that is NULL, from `prefix` and
@@ -38,7 +39,7 @@ bool catalog_is_paid(const struct catalog *c, uint64_t payers, uint64_t nth);
 void catalog_sku_name(const struct catalog *c, unsigned i, char name[static ID_SIZE_MAX + 1]);
 
 /* Creates SKUs, stock and sale. Returns 0, or -1 after saying why. */
-int catalog_create(struct target *t, const struct catalog *c);
+int catalog_create(struct target *t, struct catalog *c);
 
 /* When the sale opens by our monotonic clock: not before the first, not after the second. Returns 0, or
  * -1 after saying why. */
