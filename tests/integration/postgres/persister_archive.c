@@ -309,8 +309,8 @@ static void test_plans_are_kept(void **unused)
     (void)unused;
     static const char *const disturbances[] = {
         "SELECT 1", "ALTER TABLE holdfast.orders ADD COLUMN newer text",
-        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-        " WHERE application_name = 'holdfast archive'"};
+        ("SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+         " WHERE application_name = 'holdfast archive'")};
     char url[160], reason[256];
     struct event_source source;
     struct reader r;
