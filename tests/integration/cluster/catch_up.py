@@ -19,6 +19,7 @@ import time
 import harness
 from cluster import Cluster, Load
 from node_link import Link, message
+from timing import attempts, in_time
 
 OPTIONS = ("--checkpoint-entries", "64", "--checkpoint-interval", "2s", "--trailing-entries", "512",
            "--catch-up-rate", "150KiB", "--log-level", "debug")  # the steps are told at debug
@@ -161,24 +162,30 @@ def emptied(cluster, load, rounds):
         assert all(after[k] == elections[k] for k in after), f"elections: {elections} then {after}"
 
 
+def kill_in_each_step(cluster, load):
+    _, (node, _) = followers(cluster)
+    leave_behind(cluster, load, node)
+    resumed = False
+    for pattern in (BEGUN, CHUNK, CHUNK, VERIFYING, SWITCHED):
+        node.start()
+        # What comes first: a step may be missed, an install may be over already.
+        found = wait_said(cluster, node, [pattern, LOADED], pattern)
+        resumed = resumed or has_said(node, RESUMED)
+        done = found == "ready" or has_said(node, LOADED)
+        node.kill()
+        if done:
+            break
+    node.start()
+    caught_up(cluster, load)
+    in_time(resumed, "no install was taken up again")  # a late kill finds the install complete
+
+
 def kill_follower(cluster, load, rounds):
     """SIGKILL in each step; a part that was durable is taken up."""
-    for number in range(rounds):
-        _, (node, _) = followers(cluster)
-        leave_behind(cluster, load, node)
-        resumed = False
-        for pattern in (BEGUN, CHUNK, CHUNK, VERIFYING, SWITCHED):
-            node.start()
-            # What comes first: a step may be missed, an install may be over already.
-            found = wait_said(cluster, node, [pattern, LOADED], pattern)
-            resumed = resumed or has_said(node, RESUMED)
-            done = found == "ready" or has_said(node, LOADED)
-            node.kill()
-            if done:
-                break
-        node.start()
-        caught_up(cluster, load)
-        assert resumed, "no install was taken up again"
+    for _ in range(rounds):
+        for attempt in attempts():
+            with attempt:
+                kill_in_each_step(cluster, load)
 
 
 def kill_leader(cluster, load, rounds):

@@ -356,17 +356,21 @@ class Prune(Case):
                 n % {self.ORDERS} % {SHARDS}, n, n, now() - interval '1 year' FROM generate_series(1, {self.EVENTS}) n,
                 holdfast.cluster c; UPDATE holdfast.watermark SET sequence = {self.EVENTS}""")
         prune = [CTL, "outbox", "prune", "--older-than", "90d", "--yes"]
+        self.sql(f"""CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(600); RETURN NULL; END';
+            CREATE TRIGGER stall AFTER DELETE ON holdfast.outbox
+                FOR EACH ROW WHEN (OLD.sequence = {self.EVENTS // 2}) EXECUTE FUNCTION stall()""")
         process = subprocess.Popen(prune, env={**os.environ, "HOLDFAST_POSTGRES_URL": self.url}, stdout=subprocess.DEVNULL)
         try:
-            while self.through() == 0 and process.poll() is None:
-                time.sleep(0.01)
+            while not self.sql("SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'") and process.poll() is None:
+                time.sleep(0.05)
         finally:
             process.kill()
             process.wait()
         self.sql("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity "
                  "WHERE application_name = 'holdfastctl' AND datname = current_database()")
+        self.sql("DROP FUNCTION stall CASCADE")
         through = self.through()
-        self.assertTrue(0 < through < self.EVENTS, through)
+        self.assertTrue(0 < through < self.EVENTS // 2, through)
         self.check(through)
         rest = self.json(*prune[1:])
         self.assertEqual((rest["events"], rest["up_to"]), (self.EVENTS - through, self.EVENTS))

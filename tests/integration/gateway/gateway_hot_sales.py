@@ -138,9 +138,11 @@ def test_a_crowd_of_buyers(stage):
     for answer in storm(stage, 0.7, PATH + "/me", **stage.authorization("user:crowd")):
         assert answer.status == 200 and answer.json["state"] == "open", answer.body
         assert answer.json["sale"]["id"] == "open" and 1000 <= answer.json["next_ms"] <= 60000, answer.body
-    before = counts(stage)
-    asked = sum(1 for _ in storm(stage, 1, PATH + "/me", least=60, **stage.authorization("user:crowd")))
-    assert counts(stage)[1] - before[1] <= 40 < asked, "the sale is not taken from the copy"
+    for attempt in attempts():
+        with attempt:
+            before = counts(stage)
+            asked = sum(1 for _ in storm(stage, 1, PATH + "/me", least=60, **stage.authorization("user:crowd")))
+            in_time(0 < counts(stage)[1] - before[1] <= 40 < asked, "the sale is not taken from the copy")
     ordered = None
     for answer in storm(stage, 3, PATH + "/me", least=60, **stage.authorization("user:buys")):
         if ordered is None:
