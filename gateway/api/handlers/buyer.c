@@ -224,5 +224,9 @@ static void ask(struct exchange *x, bool has_copy)
 void buyers_get(struct exchange *x)
 {
     /* Who asks for a consistency means the sale, too. */
-    ask(x, sales_is_public(x) && x->query_count == 0 && hot_sales_has(x));
+    bool takes_copy = sales_is_public(x) && x->query_count == 0;
+    enum hot_sale hot = takes_copy ? hot_sales_check(x) : HOT_SALE_UNKNOWN;
+    if (hot != HOT_SALE_ABSENT) {
+        ask(x, hot == HOT_SALE_COPIED);
+    }
 }

@@ -343,11 +343,18 @@ static struct sale_copy *ask(struct hot_sales *h, struct str sale, uint64_t now_
     return copy;
 }
 
-bool hot_sales_has(struct exchange *x)
+enum hot_sale hot_sales_check(struct exchange *x)
 {
     uint64_t now_ms = uv_now(x->gateway->http.loop);
     const struct sale_copy *copy = ask(x->gateway->hot_sales, x->params[0], now_ms);
-    return copy != NULL && is_good(copy, now_ms) && copy->now != NULL && !has_seen_more(x, copy);
+    if (copy == NULL || !is_good(copy, now_ms) || has_seen_more(x, copy)) {
+        return HOT_SALE_UNKNOWN;
+    }
+    if (copy->now == NULL) {
+        answer(x, copy);
+        return HOT_SALE_ABSENT;
+    }
+    return HOT_SALE_COPIED;
 }
 
 bool hot_sales_find(struct exchange *x, struct sale_in_copy *out)

@@ -29,8 +29,10 @@ void hot_sales_destroy(struct hot_sales *h);
 bool hot_sales_answer(struct exchange *x, void (*renewed)(struct exchange *x));
 bool hot_sales_answer_now(struct exchange *x);
 
-/* For an answer that has more than the sale: whether there is a copy of the one that the request names. */
-bool hot_sales_has(struct exchange *x);
+/* For an answer that has more than the sale: whether there is a copy of the one that the request names.
+ * HOT_SALE_ABSENT: the public sees no such sale, and the request has been answered. */
+enum hot_sale { HOT_SALE_UNKNOWN, HOT_SALE_ABSENT, HOT_SALE_COPIED };
+enum hot_sale hot_sales_check(struct exchange *x);
 /* That copy, as a message and as the public gets it. False: there is none any more. Good until the next call of
  * this module. */
 struct sale_in_copy {

@@ -157,6 +157,20 @@ def test_a_crowd_of_buyers(stage):
     assert plain["order"] == answer.json["order"] and plain["sale"].keys() == answer.json["sale"].keys()
 
 
+def test_buyers_wait_for_a_draft(stage):
+    """No cache keeps an error, so the copy must spare the nodes."""
+    stage.put_sale("draft", ["A"], draft=True)
+    path, before = "/v1/sales/draft/me", counts(stage)[0]
+
+    def copy_answers():
+        assert {answer.code for answer in storm(stage, 0, path, **stage.authorization("user:ann"))} == {"NOT_FOUND"}
+        return counts(stage)[0] > before
+    wait("the copy answers", copy_answers)
+    stage.expect(200, "GET", path + "?user_id=ann", who="backend")
+    stage.expect(200, "PATCH", "/v1/sales/draft", {"draft": False}, who="manager", listener="admin")
+    stage.expect(200, "GET", path, who="user:ann")
+
+
 class Listener:
     """A stream of events, read as browsers do."""
 
