@@ -167,11 +167,12 @@ static void answer(struct exchange *x, const struct page_file *f, const char *ca
 
 /* ---- the sale page ---- */
 
-/* Of "/s/launch?from=mail&lang=de", "de". */
+/* Of "/s/launch?from=mail&lang=de", "de". A cache must find the same value for its key, so only the first "?" counts. */
 static struct str language_in(struct str target)
 {
-    for (const char *c = target.ptr, *end = c + target.len; end - c > 6; c++) {
-        if ((*c == '?' || *c == '&') && memcmp(c + 1, "lang=", 5) == 0) {
+    const char *query = memchr(target.ptr, '?', target.len), *end = target.ptr + target.len;
+    for (const char *c = query; c != NULL && end - c > 6; c++) {
+        if ((c == query || *c == '&') && memcmp(c + 1, "lang=", 5) == 0) {
             const char *and = memchr(c + 6, '&', (size_t)(end - c - 6));
             return (struct str){c + 6, (uint32_t)((and != NULL ? and : end) - c - 6)};
         }

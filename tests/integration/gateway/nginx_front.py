@@ -250,7 +250,7 @@ def test_the_cdn_rules_of_the_guide(stage):
 
 def test_the_packaged_cache_rules(stage):
     """They are those of the guide, and work in the example as their first lines say."""
-    text = RULES.read_text()
+    text = RULES.read_text().replace("$holdfast_lang", "$arg_lang")
     packaged = [(pattern.replace(".*", "*"), key or None) for pattern, key in
                 re.findall(r'location ~ \^(\S+)\$ {[^}"]*(?:"\$holdfast_path\|(.*?)")?', text)]
     assert [*packaged, ("*", None)] == list(rules_of_the_guide()), packaged
@@ -258,6 +258,19 @@ def test_the_packaged_cache_rules(stage):
     check_buyers_are_kept_apart(stage, cdn, "packaged")
     for path in ("/v1/sales/packaged", "/s/packaged", "/holdfast-sale.js"):
         wait(f"{path} is cached", lambda path=path: cdn.get(path).headers["x-cache"] == "HIT")
+
+
+def test_nobody_chooses_the_page_of_others(stage):
+    """The cache and the gateway read the same `lang` from an odd query, and it cannot pass for a part of the path."""
+    cdn = cdn_with(stage, [f'include "{RULES}";\n'])
+    for number, odd in enumerate(("x=?lang=zh", "?lang=zh", "LANG=de", "LANG=&lang=zh", "lang=&lang=zh", "lang&lang=zh")):
+        stage.put_sale(f"odd{number}", ["A"])
+        cdn.get(f"/s/odd{number}?{odd}")
+        for query, language in (("", "en"), ("?lang=de", "de")):
+            assert cdn.get(f"/s/odd{number}{query}").headers["content-language"] == language, (odd, query)
+    stage.put_sale("odd0|x", ["A"], title="Its own title")
+    cdn.get("/s/odd0?lang=x|")
+    assert b"Its own title" in cdn.get("/s/odd0|x").body
 
 
 def test_a_cache_rule_that_is_too_wide(stage):
