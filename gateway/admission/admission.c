@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <uv.h>
 #include <xxhash.h>
 
@@ -117,11 +118,9 @@ static uint64_t subject_of(const struct limit *l, const struct admission_ticket 
     CHECK_UNREACHABLE();
 }
 
-/* The name under which this limit counts the request. */
-static uint64_t name_under(const struct admission *a, const struct limit *l,
-                           const struct admission_ticket *t)
+/* The name of a subject under this limit. */
+static uint64_t name_under(const struct admission *a, const struct limit *l, uint64_t subject)
 {
-    uint64_t subject = t->is_anonymous ? ~subject_of(l, t) : subject_of(l, t);
     return XXH3_64bits_withSeed(l->text, strlen(l->text), a->seed ^ subject);
 }
 
@@ -153,24 +152,25 @@ static enum admission_verdict refuse(struct admission *a, struct admission_ticke
     return verdict;
 }
 
-/* Too fast for this limit. A limit of each user is about one person; all others are about many, who are not to come
- * again at one time. */
-static enum admission_verdict put_off(struct admission *a, struct admission_ticket *t,
-                                      const struct limit *l, uint64_t now_ns)
-{
-    uint64_t name = name_under(a, l, t);
-    struct rate_state state = rates_look(a->shared->rates, name, &l->rate, now_ns);
-    if (l->subject != LIMIT_USER) {
-        state.wait_ns = rates_put_off(a->shared->rates, name, &l->rate, now_ns);
-    }
-    return refuse(a, t, ADMISSION_TOO_FAST, l, state);
-}
-
-/* A limit that applies to a request, and the request's name under it. */
+/* A limit that applies to a request, and a name under which it counts the request. */
 struct match {
     const struct limit *limit;
     uint64_t name;
+    bool can_refuse;
 };
+
+/* Too fast for this limit. A limit of each user is about one person; all others are about many, who are not to come
+ * again at one time. */
+static enum admission_verdict put_off(struct admission *a, struct admission_ticket *t,
+                                      const struct match *m, uint64_t now_ns)
+{
+    const struct limit *l = m->limit;
+    struct rate_state state = rates_look(a->shared->rates, m->name, &l->rate, now_ns);
+    if (l->subject != LIMIT_USER) {
+        state.wait_ns = rates_put_off(a->shared->rates, m->name, &l->rate, now_ns);
+    }
+    return refuse(a, t, ADMISSION_TOO_FAST, l, state);
+}
 
 static bool is_full(const struct admission *a, const struct match *m, size_t names)
 {
@@ -187,16 +187,19 @@ static enum admission_verdict check_matches(struct admission *a, struct admissio
                                             uint64_t now_ns)
 {
     struct rates *rates = a->shared->rates;
-    const struct limit *too_fast = NULL;
+    const struct match *too_fast = NULL;
     for (const struct match *m = matches; m < matches + count; m++) {
         const struct limit *l = m->limit;
+        if (!m->can_refuse) {
+            continue;
+        }
         if (l->at_once != 0 && is_full(a, m, count)) {
             return refuse(a, t, ADMISSION_CLIENT_FULL, l, (struct rate_state){0});
         }
         /* Who exceeds a limit of its own does not stand in the way of those who wait for one they share. */
         if (l->rate.interval_ns != 0 && (too_fast == NULL || l->subject == LIMIT_USER) &&
             rates_look(rates, m->name, &l->rate, now_ns).wait_ns != 0) {
-            too_fast = l;
+            too_fast = m;
         }
     }
     return too_fast != NULL ? put_off(a, t, too_fast, now_ns) : ADMISSION_GRANTED;
@@ -214,6 +217,8 @@ static void count_matches(struct admission *a, struct admission_ticket *t,
         }
         if (l->rate.interval_ns != 0) {
             rates_take(rates, m->name, &l->rate, now_ns);
+        }
+        if (l->rate.interval_ns != 0 && m->can_refuse) {
             struct rate_state state = rates_look(rates, m->name, &l->rate, now_ns);
             note_nearest(t, l, &state);
         }
@@ -223,11 +228,19 @@ static void count_matches(struct admission *a, struct admission_ticket *t,
 static enum admission_verdict enter_limits(struct admission *a, struct admission_ticket *t,
                                            struct str sale, enum step step, uint64_t now_ns)
 {
-    struct match matches[LIMITS_MAX];
+    struct match matches[2 * LIMITS_MAX];
     size_t count = 0;
     for (const struct limit *l = a->limits; l < a->limits + a->limits_count; l++) {
-        if (applies(l, t, sale, step == STEP_SALE)) {
-            matches[count++] = (struct match){l, name_under(a, l, t)};
+        if (!applies(l, t, sale, step == STEP_SALE)) {
+            continue;
+        }
+        uint64_t name = name_under(a, l, subject_of(l, t));
+        if (!t->is_anonymous) {
+            matches[count++] = (struct match){.limit = l, .name = name, .can_refuse = true};
+        }
+        if (l->subject == LIMIT_ADDRESS || l->subject == LIMIT_ALL) { /* the total */
+            matches[count++] =
+                (struct match){.limit = l, .name = ~name, .can_refuse = t->is_anonymous};
         }
     }
     if (count == 0) {
@@ -271,11 +284,6 @@ static uint64_t client_of(const struct admission_ticket *t)
     return (t->is_anonymous ? ~name : name) + (uint64_t)t->class * 0x9E3779B97F4A7C15ull;
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The places that count as free for this request. What is left for anonymous requests counts twice, so that their
  * first class gets half of all places like any other, and each further class still finds some. */
 static uint64_t free_places(const struct admission *a, const struct admission_ticket *t)
@@ -285,10 +293,10 @@ static uint64_t free_places(const struct admission *a, const struct admission_ti
         return free;
     }
     if (a->class_places[t->class] != 0 && !t->is_stream) {
-        free = smaller(free, a->class_places[t->class]);
+        free = MIN(free, a->class_places[t->class]);
     }
-    uint64_t anonymous_max = smaller(a->places - a->places / 4, ADMISSION_ANONYMOUS_MAX);
-    return smaller(free, 2 * (anonymous_max - a->anonymous_count));
+    uint64_t anonymous_max = MIN(a->places - a->places / 4, ADMISSION_ANONYMOUS_MAX);
+    return MIN(free, 2 * (anonymous_max - a->anonymous_count));
 }
 
 /* How many places this client may hold in the class of the request; 0: the class has none left. */

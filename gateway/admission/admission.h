@@ -5,8 +5,11 @@
  * somebody who has little finds room. API keys are the shop's own programs, and may use up what a class has.
  * A client is whoever has authenticated, else an address. Limits are what an operator adds.
  *
- * Anonymous requests are counted apart from the others, in every class and under every limit, and together they
- * leave a quarter of the places. A request whose body is still arriving counts only against its own client.
+ * Anonymous requests are counted apart from the others in every class, and together they leave a quarter of the
+ * places. A request whose body is still arriving counts only against its own client.
+ *
+ * A limit checks an anonymous request against the total of all requests, and an authenticated one against the
+ * authenticated ones alone. The total can thus exceed the limit by one burst, which anonymous requests then wait out.
  *
  * Workers count limits together, in shared memory. Each has its own places and shares them out by itself, so a request
  * that meets no limit touches nothing shared.

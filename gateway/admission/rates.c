@@ -1,10 +1,12 @@
 /* Owns: a table of fixed size. A name has WAYS places; of these the least useful is given up. */
 #include "gateway/admission/rates.h"
 
+#include <sys/param.h>
+
 #include "gateway/admission/shared_memory.h"
 #include "net/shared_lock.h"
 
-#define SETS 16384u /* a power of two: 1.5 MiB */
+#define SETS 32768u /* a power of two: 3 MiB */
 #define WAYS 4u
 
 struct entry {
@@ -85,5 +87,5 @@ void rates_take(struct rates *r, uint64_t name, const struct rate *rate, uint64_
         place->name = name;
         shared_lock_order_stores();
     }
-    place->whole_ns = whole_ns;
+    place->whole_ns = MIN(whole_ns, now_ns + 2 * rate->interval_ns * rate->burst);
 }

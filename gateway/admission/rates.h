@@ -35,7 +35,7 @@ struct rate_state rates_look(const struct rates *r, uint64_t name, const struct 
 /* A request under this name was refused: how long until there is room for it, behind those that were refused
  * before and come again when they were told. Who comes early, or never, does not keep the others out. */
 uint64_t rates_put_off(struct rates *r, uint64_t name, const struct rate *rate, uint64_t now_ns);
-/* One request is taken; rates_look has allowed it. */
+/* One request is taken. If rates_look did not allow it, the name goes into debt, by one burst at most. */
 void rates_take(struct rates *r, uint64_t name, const struct rate *rate, uint64_t now_ns);
 
 #endif

@@ -252,6 +252,51 @@ static void test_rate(void **state)
     }
 }
 
+/* Returns how many requests of one address are granted at this time. They do not leave. */
+static unsigned enter_until_refused(struct admission *a, bool is_anonymous, uint64_t now_ns)
+{
+    for (unsigned count = 0;; count++) {
+        struct admission_ticket t = ticket(CLASS_ORDERS, 1, is_anonymous ? 0 : 2);
+        t.is_anonymous = is_anonymous;
+        if (admission_enter(a, &t, ANY_SALE, now_ns) != ADMISSION_GRANTED) {
+            return count;
+        }
+    }
+}
+
+static void test_anonymous_requests_get_the_rest_of_a_rate(void **state)
+{
+    struct admission *a = *state;
+    struct limit limits[] = {parsed("all any 2/s burst 6"), parsed("address orders 2/s burst 6")};
+    for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
+        admission_set_limits(a, &limits[i], 1);
+        assert_int_equal(enter_until_refused(a, true, SECOND_NS), 6);
+        assert_int_equal(enter_until_refused(a, false, SECOND_NS), 6);
+        for (uint64_t second = 2; second <= 20; second++) {
+            assert_int_equal(enter_until_refused(a, true, second * SECOND_NS), 0);
+            assert_int_equal(enter_until_refused(a, false, second * SECOND_NS), 2);
+        }
+        /* The second burst is paid back in three seconds. */
+        assert_int_equal(enter_until_refused(a, true, 23 * SECOND_NS), 0);
+        assert_int_equal(enter_until_refused(a, true, 24 * SECOND_NS), 2);
+    }
+}
+
+static void test_anonymous_requests_get_the_rest_of_at_once(void **state)
+{
+    struct admission *a = *state;
+    struct limit limit = parsed("all any at-once 1");
+    struct admission_ticket buyer = ticket(CLASS_READS, 1, 2), visitor = ticket(CLASS_READS, 1, 0);
+    visitor.is_anonymous = true;
+    admission_set_limits(a, &limit, 1);
+    assert_int_equal(admission_enter(a, &visitor, ANY_SALE, 1), ADMISSION_GRANTED);
+    assert_int_equal(admission_enter(a, &buyer, ANY_SALE, 1), ADMISSION_GRANTED);
+    admission_leave(a, &visitor);
+    assert_int_equal(admission_enter(a, &visitor, ANY_SALE, 1), ADMISSION_CLIENT_FULL);
+    admission_leave(a, &buyer);
+    assert_int_equal(a->at_once->used, 0);
+}
+
 /* Behind the address of a mobile network each page is somebody else's. */
 static void test_what_an_address_counts(void **state)
 {
@@ -442,6 +487,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_sale_and_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_anonymous_requests_leave_a_quarter, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_few_clients_cannot_fill_a_class, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_anonymous_requests_get_the_rest_of_a_rate, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_anonymous_requests_get_the_rest_of_at_once, set_up,
+                                        tear_down),
         cmocka_unit_test(test_tally),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
