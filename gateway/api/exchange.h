@@ -95,6 +95,7 @@ struct exchange {
     unsigned allow; /* methods, for 405: see route.c */
 
     struct admission_ticket ticket;
+    enum webhook_result signature;     /* of a payment event; set by admit_request */
     uint8_t client[PEER_ADDRESS_SIZE]; /* its address, behind proxies, too */
 
     /* what the answer says, besides its body */

@@ -28,7 +28,8 @@ enum { HTTP_HELD_BY_CONNECTION = 1, HTTP_HELD_BY_OWNER = 2 };
 
 /* Whose share of the budget (budget.h) a connection counts in. */
 struct http_client {
-    uint64_t name;   /* a hash; 0: the connection's address */
+    uint64_t name; /* a hash; 0: the connection's address */
+    bool is_authenticated;
     bool is_trusted; /* one of the operator's own programs */
 };
 

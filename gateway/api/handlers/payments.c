@@ -34,12 +34,9 @@ static void refuse_time(struct exchange *x, int64_t now_s)
 
 static bool signature_is_good(struct exchange *x)
 {
-    const struct str *fields = x->http.request.fields;
-    int64_t now_s = clock_wall_ms() / 1000;
-    switch (webhook_verify(&x->gateway->payment_secrets, fields[FIELD_WEBHOOK_ID],
-                           fields[FIELD_WEBHOOK_TIMESTAMP], fields[FIELD_WEBHOOK_SIGNATURE],
-                           x->http.request.body, now_s)) {
+    switch (x->signature) {
     case WEBHOOK_OK:
+        CHECK(!x->ticket.is_anonymous); /* an unset result reads as OK too */
         return true;
     case WEBHOOK_MALFORMED:
         problem_send(x, PROBLEM_INVALID_SIGNATURE, "header:webhook-id",
@@ -47,7 +44,7 @@ static bool signature_is_good(struct exchange *x)
                      "seconds) and webhook-signature, as described by Standard Webhooks.");
         return false;
     case WEBHOOK_STALE_TIMESTAMP:
-        refuse_time(x, now_s);
+        refuse_time(x, clock_wall_ms() / 1000);
         return false;
     case WEBHOOK_BAD_SIGNATURE:
         problem_send(x, PROBLEM_INVALID_SIGNATURE, "header:webhook-signature",

@@ -55,7 +55,8 @@ static void identify(struct exchange *x)
     if (x->caller.role != ROLE_ANYONE) {
         t->caller = admission_name(&g->admission, t->is_user ? NAME_USER : NAME_KEY, x->caller.name,
                                    strlen(x->caller.name));
-        x->http.client = (struct http_client){.name = t->caller, .is_trusted = !t->is_user};
+        x->http.client = (struct http_client){
+            .name = t->caller, .is_authenticated = true, .is_trusted = !t->is_user};
     } else if (memcmp(x->client, x->http.address, sizeof x->client) != 0) {
         x->http.client.name = t->address; /* behind a proxy */
     }
@@ -123,12 +124,12 @@ void admit_request(struct exchange *x)
     if (x->refusal != PROBLEM_NONE) {
         return;
     }
-    /* The signature only decides how the event counts. Its handler refuses a forged one. */
+    /* A forged event counts as anonymous, and its handler refuses it. */
     if (is_payment_event(x)) {
-        enum webhook_result signature = webhook_verify(
+        x->signature = webhook_verify(
             &g->payment_secrets, r->fields[FIELD_WEBHOOK_ID], r->fields[FIELD_WEBHOOK_TIMESTAMP],
             r->fields[FIELD_WEBHOOK_SIGNATURE], r->body, clock_wall_ms() / 1000);
-        x->ticket.is_anonymous = signature != WEBHOOK_OK;
+        x->ticket.is_anonymous = x->signature != WEBHOOK_OK;
     }
     x->refusal =
         problem_of(admission_enter(&g->admission, &x->ticket, sale_in_path(x), uv_hrtime()));
