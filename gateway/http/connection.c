@@ -78,7 +78,7 @@ static enum wait_kind wait_kind_now(const struct connection *c)
         return WAIT_WRITE;
     }
     if (c->state == CONNECTION_STREAMING) {
-        return WAIT_KINDS;
+        return WAIT_EVENTS;
     }
     if (c->proxy_header != NULL) {
         return WAIT_HEAD;
@@ -299,11 +299,26 @@ static void refuse_for_memory(struct http_exchange *x)
     x->server->callbacks->refuse(x, 503, NULL, HTTP_NO_MEMORY);
 }
 
-bool connection_is_shared(const struct connection *c)
+static bool is_from_trusted_proxy(const struct connection *c)
 {
     const struct http_callbacks *owner = c->server->callbacks;
-    return c->http2 != NULL && owner->is_trusted_proxy != NULL &&
-           owner->is_trusted_proxy(c->server, c->address);
+    return owner->is_trusted_proxy != NULL && owner->is_trusted_proxy(c->server, c->address);
+}
+
+bool connection_is_shared(const struct connection *c)
+{
+    return c->http2 != NULL && is_from_trusted_proxy(c);
+}
+
+bool connection_is_stalled(const struct connection *c)
+{
+    uint64_t waited_ms = 0;
+    if (c->http2 != NULL) {
+        waited_ms = http2_stalled_ms(c->http2);
+    } else if (c->waiting == WAIT_BODY && c->first == NULL && !c->client.is_authenticated) {
+        waited_ms = uv_now(c->server->loop) - c->waiting_since_ms;
+    }
+    return waited_ms >= CONNECTION_STALL_MS && is_from_trusted_proxy(c);
 }
 
 void connection_evict(struct connection *c)
@@ -641,9 +656,13 @@ static void timed_out(struct connection *c)
 void connections_tick(struct http_server *s)
 {
     const uint64_t limits[WAIT_KINDS] = {
-        [WAIT_IDLE] = s->limits.idle_timeout_ms, [WAIT_HEAD] = s->limits.head_timeout_ms,
-        [WAIT_BODY] = s->limits.body_timeout_ms, [WAIT_WRITE] = s->limits.write_timeout_ms / 4 + 1,
-        [WAIT_LINGER] = CONNECTION_LINGER_MS,    [WAIT_STREAMS] = HTTP_TICK_MS,
+        [WAIT_IDLE] = s->limits.idle_timeout_ms,
+        [WAIT_HEAD] = s->limits.head_timeout_ms,
+        [WAIT_BODY] = s->limits.body_timeout_ms,
+        [WAIT_WRITE] = s->limits.write_timeout_ms / 4 + 1,
+        [WAIT_LINGER] = CONNECTION_LINGER_MS,
+        [WAIT_STREAMS] = HTTP_TICK_MS,
+        [WAIT_EVENTS] = UINT64_MAX,
     };
     uint64_t now = uv_now(s->loop);
     for (int kind = 0; kind < WAIT_KINDS; kind++) {

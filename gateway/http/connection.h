@@ -14,6 +14,7 @@
 /* With so many connections, each runs more only while its answers take less than this. */
 #define CONNECTION_CROWD              1024
 #define CONNECTION_CROWD_ANSWERS_SIZE 16384
+#define CONNECTION_STALL_MS           1000
 #define CONNECTION_LINGER_MS          2000 /* bytes read and thrown away after a last answer */
 /* At the end an idle connection stays so long: a proxy may have a request on its way, and would have to say
  * that it failed. It is answered, and the answer says that it is the last one. */
@@ -116,6 +117,9 @@ void connections_close(struct http_server *s);
 void connection_close(struct connection *c, enum http_end why);
 /* Whether it carries concurrent requests of a proxy's clients, so that none of them may end it. */
 bool connection_is_shared(const struct connection *c);
+/* Whether it is a trusted proxy's, and carries only an anonymous request whose body has been
+ * incomplete for CONNECTION_STALL_MS. */
+bool connection_is_stalled(const struct connection *c);
 /* Frees what the connection is charged for: refuses the request that is being read, or closes. */
 void connection_evict(struct connection *c);
 /* Writes a few constant bytes as far as the socket takes them now. No answer may be waiting. */

@@ -310,9 +310,20 @@ enum wait_kind http2_wait_kind(const struct http2 *h)
     if (has_streams(h, STAGE_BODY) || has_streams(h, STAGE_SENDING) || has_streams(h, STAGE_DONE)) {
         return WAIT_STREAMS;
     }
-    bool is_busy = has_streams(h, STAGE_QUEUED) || has_streams(h, STAGE_RUNNING) ||
-                   has_streams(h, STAGE_ANSWERED) || has_streams(h, STAGE_LISTENING);
-    return is_busy ? WAIT_KINDS : WAIT_IDLE;
+    if (has_streams(h, STAGE_QUEUED) || has_streams(h, STAGE_RUNNING) ||
+        has_streams(h, STAGE_ANSWERED)) {
+        return WAIT_KINDS;
+    }
+    return has_streams(h, STAGE_LISTENING) ? WAIT_EVENTS : WAIT_IDLE;
+}
+
+uint64_t http2_stalled_ms(const struct http2 *h)
+{
+    const struct http2_stream *s = h->streams[STAGE_BODY].first;
+    if (s == NULL || h->streams_count > 1 || s->client.is_authenticated) {
+        return 0;
+    }
+    return http2_now_ms(h) + h->connection->server->limits.body_timeout_ms - s->deadline_ms;
 }
 
 /* ---- receiving and sending ---- */

@@ -109,6 +109,7 @@ enum wait_kind {
     WAIT_WRITE,
     WAIT_LINGER,
     WAIT_STREAMS, /* of HTTP/2, which have deadlines of their own */
+    WAIT_EVENTS,  /* it carries only event streams, and has no time limit */
     WAIT_KINDS
 };
 struct wait_list {

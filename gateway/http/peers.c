@@ -15,7 +15,11 @@
 #include "gateway/http/connection.h"
 #include "gateway/http/listener.h"
 
-#define SEARCH_MAX 16 /* connections looked at for one victim */
+/* Connections looked at for one victim: of the largest peer, and then of each kind of wait. */
+#define SEARCH_MAX         16
+#define WAITING_SEARCH_MAX 256
+
+#define MUCH_LARGER 4 /* times the connections of another peer */
 
 struct peer {
     uint64_t address[2];
@@ -203,29 +207,33 @@ struct handshake_queue *peers_handshakes(const struct connection *c)
     return c->listener->priority ? &c->peer->priority_handshakes : &c->peer->handshakes;
 }
 
-/* The peer with the most connections, if the newcomer's has fewer, also loses requests that are only half there. */
+/* A peer with more connections than the newcomer's also loses requests that are only half there. A proxy's
+ * clients are all one peer, so there a stalled request counts as idle. */
 static bool can_make_room(const struct connection *c, const struct connection *newcomer)
 {
-    if (c->waiting == WAIT_IDLE) {
+    if (c->waiting == WAIT_IDLE || c->waiting == WAIT_EVENTS || connection_is_stalled(c)) {
         return c->peer->count >= newcomer->peer->count - 1;
     }
-    bool has_most =
-        c->peer->count == c->server->peers->count_max && c->peer->count > newcomer->peer->count;
-    return has_most && c->waiting != WAIT_KINDS && !connection_is_shared(c);
+    return c->peer->count > newcomer->peer->count && c->waiting != WAIT_KINDS &&
+           !connection_is_shared(c);
 }
 
-/* Looks at the connections that have waited longest for their clients, the idle ones first. */
-static struct connection *find_waiting(const struct connection *newcomer)
+/* Looks at the connections that have waited longest in these ways. It takes the first that can make room,
+ * and so an idle one, unless a later one belongs to a much larger peer. */
+static struct connection *find_waiting(const struct connection *newcomer, enum wait_kind first,
+                                       enum wait_kind last)
 {
-    for (int kind = WAIT_IDLE; kind < WAIT_KINDS; kind++) {
+    struct connection *found = NULL;
+    for (unsigned kind = first; kind <= last; kind++) {
         struct connection *c = newcomer->server->waits[kind].first;
-        for (unsigned i = 0; i < SEARCH_MAX && c != NULL; i++, c = c->wait_next) {
-            if (can_make_room(c, newcomer)) {
-                return c;
+        for (unsigned i = 0; i < WAITING_SEARCH_MAX && c != NULL; i++, c = c->wait_next) {
+            bool is_larger = found == NULL || c->peer->count > MUCH_LARGER * found->peer->count;
+            if (is_larger && can_make_room(c, newcomer)) {
+                found = c;
             }
         }
     }
-    return NULL;
+    return found;
 }
 
 struct connection *peers_choose_victim(struct peers *all, const struct connection *newcomer)
@@ -237,11 +245,13 @@ struct connection *peers_choose_victim(struct peers *all, const struct connectio
     }
     for (unsigned i = 0; i < SEARCH_MAX && i < most->count; i++) {
         struct connection *c = most->first;
-        if (can_make_room(c, newcomer)) {
+        if (c->waiting != WAIT_EVENTS && can_make_room(c, newcomer)) {
             return c;
         }
         take_out(most, c);
         append(most, c);
     }
-    return find_waiting(newcomer); /* those were all in use, for example by event streams */
+    /* Those were all in use. An event stream is the last resort, and its client reconnects. */
+    struct connection *victim = find_waiting(newcomer, WAIT_IDLE, WAIT_STREAMS);
+    return victim != NULL ? victim : find_waiting(newcomer, WAIT_EVENTS, WAIT_EVENTS);
 }

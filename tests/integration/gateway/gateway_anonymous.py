@@ -18,6 +18,8 @@ from processes import free_port, wait
 PATIENT = ["--body-timeout", "10m", "--write-timeout", "10m", "--wait-max", "60s"]
 ORDER = json.dumps({"sale_id": "open", "lines": [{"sku": "A", "quantity": 1}]}).encode()
 POLL = b"GET /v1/sales/open?min_index=99999999999 HTTP/1.1\r\nHost: a\r\nPrefer: wait=60\r\n\r\n"
+STREAM = b"GET /v1/sales/open/events HTTP/1.1\r\nHost: a\r\n\r\n"
+LISTENERS = "holdfast_sale_listeners"
 WAITS = 'holdfast_http_requests_admitted{class="waits"}'
 
 
@@ -107,14 +109,45 @@ def test_long_polls_on_both_listeners(stage):
 def test_streams_and_long_polls_leave_connections(stage):
     with crowd(stage, "--connections-max", "40") as send:
         for number in range(20):
-            send(stage.request_bytes("GET", "/v1/sales/open/events"), number)
+            send(STREAM, number)
         wait("the streams have begun", lambda: metric(stage, WAITS) == 0)
         for number in range(20):
             send(POLL, number)
+        assert metric(stage, WAITS) == 10
         check_purchase(stage)
+        assert metric(stage, LISTENERS) == 20
 
 
-def test_limits_count_anonymous_requests_separately(stage):
+def test_streams_make_room_when_a_service_hangs(stage):
+    with socket.create_server(("127.0.0.1", 0)) as service:
+        rule = f"/shop/ http://127.0.0.1:{service.getsockname()[1]}"
+        with crowd(stage, "--connections-max", "40", "--forward", rule) as send:
+            for number in range(20):
+                send(STREAM, number)
+            wait("the streams have begun", lambda: metric(stage, LISTENERS) == 20)
+            for number in range(20):
+                send(stage.request_bytes("GET", "/shop/"), number)
+            check_purchase(stage)
+
+
+def test_streams_of_one_address_do_not_protect_the_heads_of_others(stage):
+    with crowd(stage, "--connections-max", "40") as send:
+        for _ in range(10):
+            send(STREAM, 1)
+        wait("the streams have begun", lambda: metric(stage, LISTENERS) == 10)
+        for number in range(30):
+            send(forged_event(stage)[:-1], 2 + number % 4)
+        check_purchase(stage)
+        assert metric(stage, LISTENERS) == 10
+
+
+def test_anonymous_requests_get_what_buyers_leave_of_a_limit(stage):
+    with crowd(stage, "--limit", "all any 1/h burst 4"):
+        check_purchase(stage)
+        assert [stage.call("GET", "/v1/time").status for _ in range(2)] == [200, 429]
+
+
+def test_anonymous_requests_cannot_use_up_a_limit(stage):
     for limit in ("all any", "all orders", "address orders", "address any", "all POST /v1/payments/events"):
         with crowd(stage, "--limit", f"{limit} 1/h burst 3") as send:
             assert [send(forged_event(stage), 0).read().status for _ in range(4)] == [401, 401, 401, 429], limit

@@ -193,6 +193,46 @@ def test_new_connections_do_not_displace_a_busy_proxy(stage):
             assert is_served(stack.enter_context(connect(stage, f"127.0.1.{number}")))
 
 
+def test_event_streams_make_room_last(stage):
+    stage.restart("--connections-max", "4")
+    with contextlib.ExitStack() as stack:
+        for _ in range(3):
+            stack.enter_context(beside_an_order(stage, PROXY))
+        listener = stack.enter_context(connect(stage, PROXY))
+        number = listener.start("GET", "/v1/sales/S/events", [STRANGER])
+        while not listener.streams[number].body:
+            listener.receive()
+        stack.enter_context(beside_an_order(stage, PROXY))
+
+
+def test_stalled_requests_make_room_at_a_proxy(stage):
+    """HAProxy gives each of its clients a connection. The oldest ones here carry slow orders."""
+    def is_admitted():
+        with contextlib.suppress(OSError):
+            return stack.enter_context(beside_an_order(stage, PROXY))
+
+    stage.restart("--connections-max", "5")
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(beside_an_order(stage, PROXY))
+        shared = stack.enter_context(connect(stage, PROXY))
+        upload(shared, 0)
+        order, body = begin_order(stage, shared)
+        assert is_served(shared)
+        buyer, stranger = (stack.enter_context(stage.connect("public", PROXY)) for _ in range(2))
+        for wire, path, fields in (buyer, "/v1/orders", order_of(stage, next(BUYERS))[0]), (stranger, "/shop/", [STRANGER]):
+            wire.send(stage.request_bytes("GET", "/livez") + stage.request_bytes("POST", path, body, dict(fields))[:-1])
+            wire.read()
+        alone = stack.enter_context(connect(stage, PROXY))
+        upload(alone, 0)
+        assert is_served(alone)
+        for _ in range(2):
+            wait("a stranger's connection makes room", is_admitted)
+        assert not is_admitted()
+        buyer.send(body[-1:])
+        shared.send_body(order, body)
+        assert buyer.read().status == shared.answer(order).status == 201
+
+
 def test_event_streams_do_not_hide_incomplete_requests(stage):
     """One address has all connections, and none is idle. Its oldest ones cannot make room."""
     stage.restart("--connections-max", "80", "--head-timeout", "10m")
@@ -205,6 +245,7 @@ def test_event_streams_do_not_hide_incomplete_requests(stage):
                 wire.send(stage.request_bytes("GET", "/livez") + b"GET /")
             assert wire.socket.recv(12) == b"HTTP/1.1 200"
         assert stage.place("S", "newcomer", "newcomer").status == 201
+        assert metric(stage, "holdfast_sale_listeners") == 20
 
 
 if __name__ == "__main__":
