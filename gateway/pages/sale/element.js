@@ -256,7 +256,7 @@ class HoldfastSale extends HTMLElement {
         const known = openingsOf(watch?.status.sale ?? sale)
         const ahead = openingsOf(sale).filter(time => time > now && time - (watch?.readAt ?? now) > 60000)
             .filter(time => time - lead_ms > now || known.includes(time)) /* if it was moved that near, all would ask at once */
-        return Math.min(...ahead) - lead_ms - now /* Infinity if there is none */
+        return ahead.length ? Math.min(...ahead) - lead_ms - now : Infinity /* now is NaN until a request has succeeded */
     }
 
     /* These three give the time until the next request. */

@@ -48,7 +48,7 @@ export class Watch {
         this.newest = { sale: status.sale, index, at: now }
         this.delay_ms = status.watch?.delay_ms ?? 0
         this.askAt = Infinity
-        if (status.watch) this.askSoonAfter(Date.parse(status.watch.until) + Math.random() * SOONEST_MS)
+        if (status.watch) this.askSoonAfter(Math.max(Date.parse(status.watch.until), now) + Math.random() * SOONEST_MS)
     }
 
     /* Returns the time of the next refresh, given that of the last. Pages that have asked together, such as after their

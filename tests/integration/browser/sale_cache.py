@@ -52,6 +52,18 @@ class Page(Buyer):
         for reached in range(goal - count + 1, goal + 1):
             self.cluster.wait("the page polls", lambda reached=reached: self.count(self.path) >= reached)
 
+    def wait_after_asking_ms(self):
+        """Makes the page ask, and returns the delay of the timer that it then sets. Random numbers are 0.5."""
+        return self.run("""
+            const delays = {}, real = setTimeout
+            Math.random = () => 0.5
+            window.setTimeout = (run, ms) => {
+                const id = real(run, ms)
+                delays[id] = ms || 0
+                return id
+            }
+            return e.ask().then(() => delays[e.next])""")
+
     def join_a_crowd(self):
         """Takes the delay that the gateway assigns among a million pages."""
         self.run("e.run.watch.delay_ms = 200000")
@@ -207,6 +219,36 @@ def test_withdrawn_sale(cluster, driver, _):
     page = Page(cluster, driver, "slip", "ann", "waiting")
     manage(cluster.stage, "PATCH", page.path, {"draft": True})
     page.wait("absent")
+
+
+def test_first_request_fails(cluster, driver, _):
+    """The page does not know the cluster's time yet, and must wait all the same."""
+    put_sale(cluster.stage, "draft", 1, draft=True)
+    for user in ("ann", None):
+        page = Page(cluster, driver, "draft", user, "absent")
+        assert page.wait_after_asking_ms() == 30000
+        page.run("window.fetch = async () => Response.json({ code: 'QUEUE_FULL', retry_after_ms: 40000 }, { status: 503 })")
+        assert page.wait_after_asking_ms() == 40000
+
+
+def test_clock_ahead_of_the_cluster(cluster, driver, _):
+    """By the page's clock, the time to ask again has passed when the status arrives."""
+    put_sale(cluster.stage, "ahead", 1, closes_at=at(600))
+    page = Page(cluster, driver, "ahead", "ann", "open")
+    page.run("const later = e.clock.now() + 900000; e.clock.now = () => later; "
+             "Object.defineProperty(document, 'hidden', { value: true })")  # or the step would look like a sleep
+    assert page.wait_after_asking_ms() >= 500
+
+
+def test_moved_opening(cluster, driver, _):
+    """The view alone moves it, in both directions."""
+    put_sale(cluster.stage, "moved", 1, opens_at=at(3600))
+    page = Page(cluster, driver, "moved", "ann", "before")
+    page.join_a_crowd()
+    for seconds, state in ((-5, "open"), (3600, "before")):
+        manage(cluster.stage, "PATCH", page.path, {"opens_at": at(seconds)})
+        cluster.wait(f"the page shows {state}", lambda state=state: page.run("return e.poll().then(() => e.state)") == state)
+    assert page.questions() == 1
 
 
 def test_page_of_release_0_4(cluster, driver, _):

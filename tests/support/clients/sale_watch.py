@@ -42,7 +42,7 @@ class Watch:
         self.delay_ms, self.ask_at = 0, math.inf
         if "watch" in status:
             self.delay_ms = status["watch"]["delay_ms"]
-            self.ask_by(parse_ms(status["watch"]["until"]) + random() * SOONEST_MS + self.delay_ms)
+            self.ask_by(max(parse_ms(status["watch"]["until"]), now) + random() * SOONEST_MS + self.delay_ms)
 
     def plan_refresh(self, last_at: float) -> float:
         is_spread = self.read_at > last_at - SOONEST_MS
