@@ -397,10 +397,7 @@ CREATE TRIGGER refund_returned BEFORE UPDATE OF returned_at ON holdfast.payments
 CREATE TRIGGER keep_refund AFTER INSERT ON holdfast.outbox
     FOR EACH ROW WHEN (NEW.type IN ('order.refunded', 'order.partially_refunded')) EXECUTE FUNCTION holdfast.keep_refund();
 CREATE TRIGGER keep_refunds AFTER INSERT ON holdfast.outbox
-    FOR EACH STATEMENT EXECUTE FUNCTION holdfast.keep_refunds();
--- Each refund copies the list of keep_refund, so a large statement empties it on the way.
-CREATE TRIGGER keep_refunds_early AFTER INSERT ON holdfast.outbox
-    FOR EACH ROW WHEN (NEW.sequence % 251 = 0) EXECUTE FUNCTION holdfast.keep_refunds();
+    FOR EACH STATEMENT EXECUTE FUNCTION holdfast.keep_refund();
 
 -- A restored cluster has taken over: functions/adopt.sql. They run in the order of their names.
 CREATE TRIGGER rewind_details AFTER UPDATE OF cluster_id ON holdfast.cluster

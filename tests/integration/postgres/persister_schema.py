@@ -243,12 +243,12 @@ class Batches(Case):
                 self.assertEqual(after[1] - before[1], 10)
 
     def test_each_refund_gets_its_payment(self):
-        """That is the last accepted one before the refund, if there is any."""
-        self.rows(f"""{self.paid(1, 400)} DELETE FROM holdfast.payments WHERE order_id = 2;
+        """That is the last accepted one before the refund, if there is any. 550 refunds need two batches."""
+        self.rows(f"""{self.paid(1, 600)} DELETE FROM holdfast.payments WHERE order_id = 2;
             INSERT INTO holdfast.payments SELECT n, 1, 1, 100, 1, now(), 'EUR', outcome, outcome
-                FROM (VALUES (500, 'refund_due'), (600, 'rejected'), (2000000, 'paid')) AS p(n, outcome);
-            {self.refunded(1, 350)} {self.refunded(351, 400)}""")
-        payments = ["refund_due", "", *(f"pay-{n}" for n in range(3, 401))]
+                FROM (VALUES (700, 'refund_due'), (800, 'rejected'), (2000000, 'paid')) AS p(n, outcome);
+            {self.refunded(1, 550)} {self.refunded(551, 600)}""")
+        payments = ["refund_due", "", *(f"pay-{n}" for n in range(3, 601))]
         self.assertEqual(self.rows("""SELECT order_id, amount, units, payload ->> 'payment'
                 FROM holdfast.refunds JOIN holdfast.outbox USING (sequence, shard) ORDER BY sequence"""),
                          [f'{n}|95|[{{"sku": "sku-1", "quantity": 2}}]|{payment}' for n, payment in enumerate(payments, 1)])
@@ -260,6 +260,26 @@ class Batches(Case):
         self.assertEqual(locked, [str(2 * 3)])
         self.assertEqual(self.rows("""SELECT payload ->> 'payment' FROM holdfast.refunds JOIN holdfast.outbox USING (sequence)
             ORDER BY sequence"""), ["pay-63", "pay-64", "pay-65"])
+
+    def test_triggers_of_the_shop(self):
+        """As in release 0.4.0, a row trigger sees the refunds up to its own, and a statement trigger sees all."""
+        named = "holdfast.refunds JOIN holdfast.outbox USING (sequence, shard) WHERE payload ? 'payment'"
+        self.rows(f"{self.paid(1, 3)} CREATE TABLE seen (refunds bigint)")
+        for trigger, counted, expected in (
+                ("keep_refund_copy AFTER INSERT ON holdfast.outbox FOR EACH ROW", named, ["1", "2", "3"]),
+                ("shop AFTER INSERT ON holdfast.outbox_0002 FOR EACH ROW", named, ["2"]),
+                ("accounts AFTER INSERT ON holdfast.outbox FOR EACH STATEMENT", named, ["3"]),
+                ("shop AFTER INSERT ON holdfast.refunds FOR EACH ROW", "holdfast.refunds", ["1", "2", "3"])):
+            with self.subTest(trigger):
+                self.assertEqual(self.rows(f"""BEGIN; CREATE FUNCTION see() RETURNS trigger LANGUAGE plpgsql
+                        AS $$ BEGIN INSERT INTO public.seen SELECT count(*) FROM {counted}; RETURN NULL; END $$;
+                    CREATE TRIGGER {trigger} EXECUTE FUNCTION see();
+                    {self.refunded(1, 3)} SELECT * FROM seen ORDER BY 1; ROLLBACK"""), expected)
+
+    def test_other_triggers_do_not_prevent_batches(self):
+        self.assertEqual(self.rows(f"""SET track_functions = 'all'; {self.paid(1, 10)}
+            CREATE TRIGGER shop BEFORE UPDATE ON holdfast.orders FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+            {self.refunded(1, 10)} SELECT pg_stat_get_xact_function_calls('holdfast.write_refunds'::regproc)"""), ["1"])
 
     def test_same_rows_as_with_single_calls(self):
         """Nodes of earlier releases call a function for each order."""

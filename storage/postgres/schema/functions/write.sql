@@ -273,19 +273,7 @@ LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $$
     SELECT * FROM holdfast.refund_row(x)
 $$;
 
--- Lists the refund events of a statement for keep_refunds, in settings that end with the transaction. A transition table or a
--- BEFORE trigger would slow down every COPY.
-CREATE OR REPLACE FUNCTION holdfast.keep_refund() RETURNS trigger
-LANGUAGE plpgsql AS $$
-DECLARE
-    list text; -- An assignment is cheaper than PERFORM.
-BEGIN
-    list := set_config('holdfast.refund_events', concat(current_setting('holdfast.refund_events', true), ',', NEW.sequence), true);
-    list := set_config('holdfast.refund_shards', concat(current_setting('holdfast.refund_shards', true), ',', NEW.shard), true);
-    RETURN NULL;
-END $$;
-
--- Writes the refunds of those events that are within the span, with the settings of keep_refunds. The nodes keep only a hash of a
+-- Writes the refunds of those events that are within the span, with the settings of flush_refunds. The nodes keep only a hash of a
 -- payment's ID, so the event gets that ID here. Some writers insert an order that is refunded already, and do not say how much it
 -- gave back: the event does, in the same transaction and after the order's row.
 CREATE OR REPLACE FUNCTION holdfast.write_refunds(sequences bigint[], shards integer[], span integer[]) RETURNS void
@@ -331,23 +319,49 @@ BEGIN
     END IF;
 END $$;
 
--- The event and its refund are one transaction, whatever version of the persister writes it.
-CREATE OR REPLACE FUNCTION holdfast.keep_refunds() RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan SET jit = off
+-- Writes the refunds that keep_refund has listed, and empties the list.
+CREATE OR REPLACE FUNCTION holdfast.flush_refunds() RETURNS void
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 DECLARE
     sequences bigint[] := string_to_array(substr(current_setting('holdfast.refund_events', true), 2), ',');
     shards    integer[] := string_to_array(substr(current_setting('holdfast.refund_shards', true), 2), ',');
 BEGIN
-    IF sequences[1] IS NULL THEN
-        RETURN NULL;
-    END IF;
     PERFORM set_config('holdfast.refund_events', '', true), set_config('holdfast.refund_shards', '', true);
     IF (SELECT c.shards FROM holdfast.cluster c) > 128 THEN -- A plan for all partitions could exhaust the server's locks.
         SET LOCAL plan_cache_mode = force_custom_plan;
         PERFORM holdfast.write_refunds(sequences, shards, ARRAY[s, s]) FROM unnest(shards) AS s GROUP BY s;
     ELSE
         PERFORM holdfast.write_refunds(sequences, shards, holdfast.span_of(shards));
+    END IF;
+END $$;
+
+-- Whether the shop has a trigger that could notice that refunds are written in batches.
+CREATE OR REPLACE FUNCTION holdfast.shop_watches_refunds() RETURNS boolean
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN EXISTS (SELECT FROM pg_trigger g
+                   WHERE g.tgparentid = 0 AND NOT g.tgisinternal AND g.tgfoid <> 'holdfast.keep_refund'::regproc
+                     AND (g.tgrelid = 'holdfast.refunds'::regclass OR pg_partition_root(g.tgrelid) = 'holdfast.outbox'::regclass));
+END $$;
+
+-- The event and its refund are one transaction, whatever version of the persister writes it. Each refund event is listed in
+-- settings that end with the transaction, because a transition table or a BEFORE trigger would slow down every COPY. The list is
+-- flushed at the end of the statement, or when it is too long to be copied for each event, or immediately for the shop's triggers.
+CREATE OR REPLACE FUNCTION holdfast.keep_refund() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    earlier text := coalesce(current_setting('holdfast.refund_events', true), '');
+    list    text; -- An assignment is cheaper than PERFORM.
+    is_due  boolean := earlier <> '';
+BEGIN
+    IF TG_LEVEL = 'ROW' THEN
+        list := set_config('holdfast.refund_events', concat(earlier, ',', NEW.sequence), true);
+        list := set_config('holdfast.refund_shards', concat(current_setting('holdfast.refund_shards', true), ',', NEW.shard), true);
+        is_due := CASE WHEN earlier = '' THEN holdfast.shop_watches_refunds() ELSE octet_length(earlier) > 4000 END;
+    END IF;
+    IF is_due THEN
+        PERFORM holdfast.flush_refunds();
     END IF;
     RETURN NULL;
 END $$;
