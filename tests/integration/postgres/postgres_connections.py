@@ -51,7 +51,7 @@ def relay(url):
 def open_shop(cluster):
     cluster.ctl("sku", "put", "thing")
     cluster.ctl("sku", "adjust", "thing", "+1000")
-    cluster.ctl("sale", "put", "launch", "--currency", "EUR", "--offer", "thing=100", "--opens", "now", "--closes", "+1h")
+    cluster.ctl("sale", "put", "launch", "--currency", "EUR", "--offer", "thing=100,max=2", "--opens", "now", "--closes", "+1h")
 
 
 def order(cluster, user):
@@ -268,9 +268,30 @@ def test_reload_of_the_servers():
             assert len(lines) == 1 and "the PostgreSQL servers have changed" in lines[0], lines
 
 
+def change_orders_in_many_shards(cluster, server, url):
+    """Above 128 shards, partial refunds and exchanges lock the order lines of their own shards only."""
+    ids = [cluster.ctl_json("order", "place", "launch", "--user", f"u{n}", "--line", "thing=2")["id"] for n in range(3)]
+    for each in ids:
+        cluster.ctl("order", "pay", each)
+    wait_persisted(cluster)
+    server.sql("BEGIN; LOCK holdfast.order_lines_0000; PREPARE TRANSACTION 'unused shard'", url)
+    cluster.ctl("order", "refund", ids[0], "--line", "thing=1", "--restock")
+    cluster.ctl("order", "exchange", ids[1], "--user", "u3")
+    wait_persisted(cluster)
+    server.sql("ROLLBACK PREPARED 'unused shard'", url)
+    cluster.ctl("order", "refund", ids[2], "--restock")
+    wait_persisted(cluster)
+    for n, expected in enumerate(("paid|100|1|f|100", "paid|0|2|t|", "refunded|200|2|f|200", "paid|0|0|f|")):
+        found = server.sql(f"""SELECT status, refunded_amount, refunded, replaced_by IS NOT NULL, r.amount
+            FROM holdfast.orders o JOIN holdfast.order_lines l ON (l.order_id, l.shard) = (o.id, o.shard)
+            LEFT JOIN holdfast.refunds r ON r.order_id = o.id
+            WHERE user_id = 'u{n}' AND o.shard = holdfast.shard('u{n}', 1024)""", url)
+        assert found == expected, (n, found)
+
+
 def test_many_shards():
     """The audit reads them all, and PostgreSQL's table of locks has its usual size."""
-    with PrivatePostgres("max_connections=100") as server:
+    with PrivatePostgres("max_connections=99", "max_prepared_transactions=1") as server:
         url = server.migrated_database(BUILD)
         with node(url, "--shards", "1024") as cluster:
             open_shop(cluster)
@@ -282,6 +303,7 @@ def test_many_shards():
             while (created := shards()) < 1024:
                 cluster.wait(f"more than {created} shards have their tables", lambda: shards() > created)
             wait_persisted(cluster)
+            change_orders_in_many_shards(cluster, server, url)
             cluster.ctl("audit", "--postgres-url", url, "--timeout", "60s", timeout=600)
 
 
