@@ -91,6 +91,9 @@ class System:
         wait_persisted(self.cluster, PATIENCE_S)
         events = int(psql(self.url, "SELECT max(sequence) FROM holdfast.watermark"))
         self.wait_delivered(events)
+        newest, = self.cluster.ctl_json("audit-log", "--limit", "1")
+        wait_until(lambda: psql(self.url, f"SELECT max(number) >= {newest['number']} FROM holdfast.audit_log") == "t",
+                   "the audit entries are copied")
         return events
 
     def events_after(self, sequence: int) -> dict[str, int]:
@@ -110,7 +113,12 @@ class System:
         return [node.process.child.pid for node in self.cluster.nodes]
 
     def cost(self, before: dict[int, float], count: int) -> Cost:
+        """Audit entries are copied up to a second after the events, so their session is sampled later."""
         after = self.sample()
+        self.drain()
+        auditor = int(psql(self.url, """SELECT pid FROM pg_stat_activity
+            WHERE application_name = 'holdfast persister' AND query LIKE '%holdfast.audit_log%'"""))
+        after[auditor] = cpu_s(auditor)
         us = {pid: (after.get(pid, 0) - before.get(pid, 0)) * 1e6 / count for pid in before | after}
         sessions = psql(self.url, "SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'holdfast %'").split()
         cost = {"Nodes": sum(us[pid] for pid in self._node_pids()), "Relay": us[self.relay.child.pid],
@@ -126,12 +134,16 @@ def check(what: str, found: object, expected: object) -> None:
         raise Wrong(f"{what}: {expected} was expected, not {found}")
 
 
+def median(costs: Sequence[Cost]) -> Cost:
+    return {column: statistics.median(cost[column] for cost in costs) for column in costs[0]}
+
+
 class Turn:
     """Takes every step `count` times."""
 
     def __init__(self, system: System, count: int) -> None:
         self.system, self.count = system, count
-        self.costs: dict[str, Cost] = {}
+        self.costs: dict[str, list[Cost]] = collections.defaultdict(list)
         first = next(system.numbers)
         self.users = [f"user-{first}-{number}" for number in range(count)]
 
@@ -140,8 +152,7 @@ class Turn:
         before = self.system.sample()
         yield
         self.system.wait_delivered(last_event + len(events) * self.count)
-        self.costs[name] = self.system.cost(before, self.count)
-        self.system.drain()
+        self.costs[name].append(self.system.cost(before, self.count))
         check(name, self.system.events_after(last_event), dict.fromkeys(events, self.count))
 
     def _step(self, name: str, requests: Sequence[Request], events: Sequence[str], **expected: object) -> list[str]:
@@ -213,7 +224,7 @@ class Turn:
         return int(self.system.cluster.wait("a leader", lambda: self.system.cluster.leader_status()[1])["orders"])
 
     def after_the_sale(self) -> None:
-        others, orders, open_s = self._orders_in_memory(), [], 2 + self.count / 1000
+        others, orders, open_s = self._orders_in_memory(), [], 3 + self.count / 1000
         while not orders:
             orders = self._expire(open_s)
             open_s *= 2
@@ -229,7 +240,7 @@ class Turn:
         self.clearing()
         self.in_memory()
         self.after_the_sale()
-        return self.costs
+        return {step: median(costs) for step, costs in self.costs.items()}
 
 
 @contextlib.contextmanager
@@ -248,8 +259,8 @@ def running(build: pathlib.Path) -> Iterator[System]:
 
 def report(count: int, turns: Sequence[dict[str, Cost]]) -> None:
     print(f"{f'{count} times':16}", *(f"{column:>10}" for column in turns[0]["order"]), " PostgreSQL in orders")
-    for step, columns in turns[0].items():
-        medians = (statistics.median(turn[step][column] for turn in turns) for column in columns)
+    for step in turns[0]:
+        medians = median([turn[step] for turn in turns]).values()
         multiples = [turn[step]["PostgreSQL"] / turn["order"]["PostgreSQL"] for turn in turns]
         print(f"{step:16}", *(f"{us:10.0f}" for us in medians),
               f"{statistics.median(multiples):6.1f} ({min(multiples):.1f}-{max(multiples):.1f})", flush=True)
