@@ -278,7 +278,8 @@ class Batches(Case):
 
     def test_other_triggers_do_not_prevent_batches(self):
         self.assertEqual(self.rows(f"""SET track_functions = 'all'; {self.paid(1, 10)}
-            CREATE TRIGGER shop BEFORE UPDATE ON holdfast.orders FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+            CREATE TRIGGER shop BEFORE UPDATE ON holdfast.orders
+                FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
             {self.refunded(1, 10)} SELECT pg_stat_get_xact_function_calls('holdfast.write_refunds'::regproc)"""), ["1"])
 
     def test_same_rows_as_with_single_calls(self):
