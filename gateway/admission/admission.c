@@ -12,6 +12,8 @@
 
 #define AT_ONCE_SLOTS (1u << 20) /* of each worker; half of them can be used */
 
+#define RESERVE_PART 16 /* of the rate of an `all` limit, for anonymous requests */
+
 enum step {
     STEP_ANNOUNCE, /* limits are checked, but do not count the request */
     STEP_ENTER,
@@ -152,7 +154,8 @@ static enum admission_verdict refuse(struct admission *a, struct admission_ticke
     return verdict;
 }
 
-/* A limit that applies to a request, and a name under which it counts the request. */
+/* A limit that applies to a request, and a name under which it counts the request. The name of a total is the
+ * complement of that of the authenticated requests, and the next number names its reserve. */
 struct match {
     const struct limit *limit;
     uint64_t name;
@@ -181,6 +184,37 @@ static bool is_full(const struct admission *a, const struct match *m, size_t nam
     return count >= m->limit->at_once || !tally_has_room(a->at_once, names);
 }
 
+/* Without a reserve, buyers at the full rate would keep a cache from renewing the sale that they poll. */
+static bool has_reserve(const struct admission_ticket *t, const struct limit *l)
+{
+    return t->is_anonymous && l->subject == LIMIT_ALL && l->rate.interval_ns != 0;
+}
+
+static struct rate reserve_of(const struct limit *l)
+{
+    return (struct rate){.interval_ns = RESERVE_PART * l->rate.interval_ns, .burst = 1};
+}
+
+static bool is_too_fast(const struct rates *rates, const struct admission_ticket *t,
+                        const struct match *m, uint64_t now_ns)
+{
+    struct rate reserve = reserve_of(m->limit);
+    if (has_reserve(t, m->limit) && rates_look(rates, m->name + 1, &reserve, now_ns).wait_ns == 0) {
+        return false;
+    }
+    return rates_look(rates, m->name, &m->limit->rate, now_ns).wait_ns != 0;
+}
+
+/* What the total has no room for is charged to the authenticated requests, so that the rate holds. */
+static void take_reserve(struct rates *rates, const struct match *total, uint64_t now_ns)
+{
+    struct rate reserve = reserve_of(total->limit);
+    rates_take(rates, total->name + 1, &reserve, now_ns);
+    if (rates_look(rates, total->name, &total->limit->rate, now_ns).wait_ns != 0) {
+        rates_take(rates, ~total->name, &total->limit->rate, now_ns);
+    }
+}
+
 /* With the lock. All limits are asked before any counts the request. */
 static enum admission_verdict check_matches(struct admission *a, struct admission_ticket *t,
                                             const struct match *matches, size_t count,
@@ -198,7 +232,7 @@ static enum admission_verdict check_matches(struct admission *a, struct admissio
         }
         /* Who exceeds a limit of its own does not stand in the way of those who wait for one they share. */
         if (l->rate.interval_ns != 0 && (too_fast == NULL || l->subject == LIMIT_USER) &&
-            rates_look(rates, m->name, &l->rate, now_ns).wait_ns != 0) {
+            is_too_fast(rates, t, m, now_ns)) {
             too_fast = m;
         }
     }
@@ -214,6 +248,9 @@ static void count_matches(struct admission *a, struct admission_ticket *t,
         const struct limit *l = m->limit;
         if (l->at_once != 0) {
             tally_add(a->at_once, m->name);
+        }
+        if (has_reserve(t, l)) {
+            take_reserve(rates, m, now_ns);
         }
         if (l->rate.interval_ns != 0) {
             rates_take(rates, m->name, &l->rate, now_ns);

@@ -117,8 +117,8 @@ void connections_close(struct http_server *s);
 void connection_close(struct connection *c, enum http_end why);
 /* Whether it carries concurrent requests of a proxy's clients, so that none of them may end it. */
 bool connection_is_shared(const struct connection *c);
-/* Whether it is a trusted proxy's, and carries only an anonymous request whose body has been
- * incomplete for CONNECTION_STALL_MS. */
+/* Whether it is a trusted proxy's, and carries only event streams and incomplete anonymous
+ * requests, one of which has waited for CONNECTION_STALL_MS. */
 bool connection_is_stalled(const struct connection *c);
 /* Frees what the connection is charged for: refuses the request that is being read, or closes. */
 void connection_evict(struct connection *c);

@@ -319,11 +319,18 @@ enum wait_kind http2_wait_kind(const struct http2 *h)
 
 uint64_t http2_stalled_ms(const struct http2 *h)
 {
-    const struct http2_stream *s = h->streams[STAGE_BODY].first;
-    if (s == NULL || h->streams_count > 1 || s->client.is_authenticated) {
+    const struct http2_stream *oldest = h->streams[STAGE_BODY].first;
+    uint32_t expendable = 0;
+    for (const struct http2_stream *s = oldest; s != NULL; s = s->next) {
+        expendable += !s->client.is_authenticated;
+    }
+    for (const struct http2_stream *s = h->streams[STAGE_LISTENING].first; s != NULL; s = s->next) {
+        expendable++;
+    }
+    if (oldest == NULL || expendable < h->streams_count) {
         return 0;
     }
-    return http2_now_ms(h) + h->connection->server->limits.body_timeout_ms - s->deadline_ms;
+    return http2_now_ms(h) + h->connection->server->limits.body_timeout_ms - oldest->deadline_ms;
 }
 
 /* ---- receiving and sending ---- */

@@ -218,8 +218,14 @@ static bool can_make_room(const struct connection *c, const struct connection *n
            !connection_is_shared(c);
 }
 
-/* Looks at the connections that have waited longest in these ways. It takes the first that can make room,
- * and so an idle one, unless a later one belongs to a much larger peer. */
+/* Whether it should go instead of one that was found earlier, and may be idle. */
+static bool is_better_victim(const struct connection *c, const struct connection *found)
+{
+    bool may_be_order = c->waiting != WAIT_IDLE && c->client.is_authenticated;
+    return !may_be_order && c->peer->count > MUCH_LARGER * found->peer->count;
+}
+
+/* Looks at the connections that have waited longest in these ways, the idle ones first. */
 static struct connection *find_waiting(const struct connection *newcomer, enum wait_kind first,
                                        enum wait_kind last)
 {
@@ -227,8 +233,7 @@ static struct connection *find_waiting(const struct connection *newcomer, enum w
     for (unsigned kind = first; kind <= last; kind++) {
         struct connection *c = newcomer->server->waits[kind].first;
         for (unsigned i = 0; i < WAITING_SEARCH_MAX && c != NULL; i++, c = c->wait_next) {
-            bool is_larger = found == NULL || c->peer->count > MUCH_LARGER * found->peer->count;
-            if (is_larger && can_make_room(c, newcomer)) {
+            if ((found == NULL || is_better_victim(c, found)) && can_make_room(c, newcomer)) {
                 found = c;
             }
         }

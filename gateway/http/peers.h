@@ -4,7 +4,7 @@
  * least that many from its provider, and could otherwise appear as any number of strangers.
  *
  * Happy path: peers_enter with each accepted connection, peers_leave when it is closed. When there is
- * no place left, peers_choose_victim names the oldest connection, on which nothing is going on, of
+ * no place left, peers_choose_victim names the oldest connection that waits for its client, of
  * whoever has most. So nobody can keep others out by holding connections, and no limit for an address
  * has to be chosen. Each step costs the same whatever the number of peers. */
 #ifndef GATEWAY_PEERS_H

@@ -250,6 +250,7 @@ static void answer(struct exchange *x, const struct sale_copy *copy)
     struct rendering *r = copy->now;
     copy->owner->answers++;
     if (r == NULL) {
+        x->log_index = copy->index;
         problem_send_missing(x, "sale");
         return;
     }

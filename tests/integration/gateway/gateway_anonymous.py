@@ -141,6 +141,20 @@ def test_streams_of_one_address_do_not_protect_the_heads_of_others(stage):
         assert metric(stage, LISTENERS) == 10
 
 
+def test_an_idle_connection_goes_before_slow_orders(stage):
+    """The largest address has only event streams, and many buyers share the next one."""
+    with crowd(stage, "--connections-max", "40") as send:
+        for _ in range(10):
+            send(STREAM, 1)
+        wait("the streams have begun", lambda: metric(stage, LISTENERS) == 10)
+        wires = [send(order_of(stage, f"slow{number}")[:-1], 2) for number in range(8)]
+        for number in range(30):
+            assert send(stage.request_bytes("GET", "/v1/time"), 3 + number).read().status == 200
+        for wire in wires:
+            wire.send(ORDER[-1:])
+            assert wire.read().status == 201
+
+
 def test_anonymous_requests_get_what_buyers_leave_of_a_limit(stage):
     with crowd(stage, "--limit", "all any 1/h burst 4"):
         check_purchase(stage)

@@ -272,14 +272,28 @@ static void test_anonymous_requests_get_the_rest_of_a_rate(void **state)
         admission_set_limits(a, &limits[i], 1);
         assert_int_equal(enter_until_refused(a, true, SECOND_NS), 6);
         assert_int_equal(enter_until_refused(a, false, SECOND_NS), 6);
-        for (uint64_t second = 2; second <= 20; second++) {
+        for (uint64_t second = 2; second <= 10; second++) {
             assert_int_equal(enter_until_refused(a, true, second * SECOND_NS), 0);
             assert_int_equal(enter_until_refused(a, false, second * SECOND_NS), 2);
         }
         /* The second burst is paid back in three seconds. */
-        assert_int_equal(enter_until_refused(a, true, 23 * SECOND_NS), 0);
-        assert_int_equal(enter_until_refused(a, true, 24 * SECOND_NS), 2);
+        assert_int_equal(enter_until_refused(a, true, 13 * SECOND_NS), 0);
+        assert_int_equal(enter_until_refused(a, true, 14 * SECOND_NS), 2);
     }
+}
+
+static void test_buyers_at_the_full_rate_leave_a_sixteenth(void **state)
+{
+    struct admission *a = *state;
+    struct limit limit = parsed("all any 1/s burst 2");
+    unsigned anonymous = 0, authenticated = 0;
+    admission_set_limits(a, &limit, 1);
+    for (uint64_t second = 1; second <= 64; second++) {
+        authenticated += enter_until_refused(a, false, second * SECOND_NS);
+        anonymous += enter_until_refused(a, true, second * SECOND_NS);
+    }
+    assert_int_equal(anonymous, 4);
+    assert_int_equal(anonymous + authenticated, 2 + 63);
 }
 
 static void test_anonymous_requests_get_the_rest_of_at_once(void **state)
@@ -490,6 +504,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_anonymous_requests_get_the_rest_of_a_rate, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_anonymous_requests_get_the_rest_of_at_once, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_buyers_at_the_full_rate_leave_a_sixteenth, set_up,
                                         tear_down),
         cmocka_unit_test(test_tally),
     };
