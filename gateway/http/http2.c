@@ -17,6 +17,7 @@
 #include <arpa/inet.h>
 #include <malloc.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "gateway/http/http2_session.h"
@@ -319,18 +320,18 @@ enum wait_kind http2_wait_kind(const struct http2 *h)
 
 uint64_t http2_stalled_ms(const struct http2 *h)
 {
-    const struct http2_stream *oldest = h->streams[STAGE_BODY].first;
-    uint32_t expendable = 0;
-    for (const struct http2_stream *s = oldest; s != NULL; s = s->next) {
-        expendable += !s->client.is_authenticated;
+    uint64_t new_deadline_ms = http2_now_ms(h) + h->connection->server->limits.body_timeout_ms;
+    uint64_t first_deadline_ms = new_deadline_ms;
+    for (int stage = 0; stage < STAGES; stage++) {
+        for (const struct http2_stream *s = h->streams[stage].first; s != NULL; s = s->next) {
+            if (stage == STAGE_DONE || (stage == STAGE_BODY && !s->client.is_authenticated)) {
+                first_deadline_ms = MIN(first_deadline_ms, s->deadline_ms);
+            } else if (stage != STAGE_LISTENING) {
+                return 0;
+            }
+        }
     }
-    for (const struct http2_stream *s = h->streams[STAGE_LISTENING].first; s != NULL; s = s->next) {
-        expendable++;
-    }
-    if (oldest == NULL || expendable < h->streams_count) {
-        return 0;
-    }
-    return http2_now_ms(h) + h->connection->server->limits.body_timeout_ms - oldest->deadline_ms;
+    return new_deadline_ms - first_deadline_ms;
 }
 
 /* ---- receiving and sending ---- */

@@ -43,7 +43,7 @@ enum http2_state http2_state(const struct http2 *h);
 
 /* The time limit that applies to the connection; WAIT_KINDS: none. */
 enum wait_kind http2_wait_kind(const struct http2 *h);
-/* How long it has waited for a body, if it carries only anonymous uploads and event streams; otherwise 0. */
+/* How long it has waited for a body, if it carries only event streams and anonymous or refused uploads; otherwise 0. */
 uint64_t http2_stalled_ms(const struct http2 *h);
 /* The memory beyond that of an idle session, without the exchanges. */
 size_t http2_buffered_size(const struct http2 *h);

@@ -225,6 +225,7 @@ def test_stalled_requests_make_room_at_a_proxy(stage):
         alone = stack.enter_context(connect(stage, PROXY))
         upload(alone, 0)
         upload(alone, 0)
+        alone.begin("POST", "/v1/orders", [STRANGER], has_body=True)
         assert is_served(alone)
         for _ in range(2):
             wait("a stranger's connection makes room", is_admitted)
