@@ -132,7 +132,7 @@ class Cluster:
             self.put("POST", f"/v1/skus/{name}/adjustments", {"delta": units, "reason": "delivery"},
                      **{"Idempotency-Key": f'"{name}"'})
         self.put("PUT", f"/v1/sales/{name}", {
-            "title": "wrk", "currency": "EUR", "opens_at": when(-2), "closes_at": when(86400),
+            "title": "wrk", "currency": "EUR", "opens_at": when(-600), "closes_at": when(86400),
             "payment_timeout_ms": 86400000, "orders_per_user_max": 10**9, "eligibility_required": False,
             "late_payment": "refund", "offers": [{"sku": name, "unit_price": 1999, "units_per_order_max": 1}]})
         return {"SALE": name, "SKU": name, "API_KEY": self.secret("backend_key_file")}

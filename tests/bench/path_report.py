@@ -52,8 +52,8 @@ def main() -> None:
     if not set(path_tables.ROWS) <= set(results["parts"]) or "rival" not in results["parts"]["order"]:
         sys.exit(f"{a.results} is not from a run of all parts without --than")
     results["waiting"] = json.loads(a.waiting.read_text(encoding="utf-8"))
-    if "other" not in results["waiting"]["builds"]:
-        sys.exit(f"{a.waiting} is not from a run with --than")
+    if flaw := waiting_tables.find_flaw(results["waiting"]):
+        sys.exit(f"{a.waiting}: {flaw}")
     files = files_for(results)
     if a.check:
         stale = [str(path.relative_to(TOP)) for path, text in files.items() if path.read_text(encoding="utf-8") != text]

@@ -79,7 +79,7 @@ def read_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--build", type=pathlib.Path, default=measure.TOP / "build-demo")
     parser.add_argument("--than", type=pathlib.Path)
-    parser.add_argument("--buyers", type=int, default=4000)
+    parser.add_argument("--buyers", type=int, default=8000)
     parser.add_argument("--short", action="store_true")
     parser.add_argument("--out", type=pathlib.Path)
     return parser.parse_args()

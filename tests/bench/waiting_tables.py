@@ -6,9 +6,10 @@ from path_tables import Results, table
 
 Build = dict[str, Any]  # the results of each crowd
 GROUPS = {"Refused buyer": ("buyers", "buyer"), "The same, embedded": ("others", "embedded"),
-          "Far back in a waiting line": ("others", "line"), "Among its first 300": ("others", "front"),
+          "Far back in a waiting line": ("others", "line"), "Among its first 300, unserved": ("others", "front"),
           "Not drawn": ("others", "draw"), "Visitor": ("others", "visitor")}
 COUNTERS = ("people", "requests", "refreshes", "node_reads", "gateway_s", "nodes_s", "late_s")
+LATE_MAX_S = 1
 
 
 def cpu_s(run: dict[str, Any]) -> float:
@@ -42,14 +43,27 @@ def per_person(results: Results) -> str:
     rows = [[title, passed(crowd, name, "before"), passed(crowd, name, "steady", conditions["steady"] / 60)]
             for title, (crowd, name) in GROUPS.items() if name in results["builds"]["this"][crowd]["groups"]]
     requests = with_other(results, lambda build: per_buyer(build, lambda run: run["requests"]), ".1f")
-    cpu_ms = with_other(results, lambda build: per_buyer(build, cpu_s) * 1000, ".2f")
+    gateway_ms = with_other(results, lambda build: per_buyer(build, lambda run: run["gateway_s"]) * 1000, ".2f")
+    nodes_ms = with_other(results, lambda build: per_buyer(build, lambda run: run["nodes_s"]) * 1000, ".2f")
     fixed_s = with_other(results, lambda build: cpu_s(build["nobody"]), ".1f")
-    late_s = with_other(results, lambda build: build["buyers"]["late_s"], ".1f")
     return (table(("Requests that reach the gateway", "Before the opening", "Per minute later"), rows) +
-            f"\n\nA buyer's whole stay costs the gateway and nodes {requests} requests and {cpu_ms} ms of CPU time. "
-            f"Idling and the cache's refreshes add {fixed_s} s, whatever the crowd's size. "
+            f"\n\nA buyer's whole stay takes {requests} requests, {gateway_ms} ms of the gateway's CPU time "
+            f"and {nodes_ms} ms of the nodes'. "
+            f"Idling and the cache's refreshes add {fixed_s} CPU-seconds per run, whatever the crowd's size. "
             f"This run had {results['builds']['this']['buyers']['people']:,} buyers, "
-            f"at a load average of {conditions['load_average']}, and their responses came {late_s} s late on average.")
+            f"at a load average of {conditions['load_average']}.")
+
+
+def find_flaw(results: Results) -> str | None:
+    """Why a run cannot be published."""
+    builds = results["builds"].values()
+    if "other" not in results["builds"]:
+        return "it is not from a run with --than"
+    if any(run["late_s"] > LATE_MAX_S for build in builds for run in build.values()):
+        return "the load generator fell behind; use fewer buyers"
+    if any(per_buyer(build, lambda run: run["nodes_s"]) <= 0 for build in builds):
+        return "the nodes' CPU time is lost in noise; use more buyers"
+    return None
 
 
 def waiting(published: Results) -> str:
