@@ -187,7 +187,8 @@ static bool is_full(const struct admission *a, const struct match *m, size_t nam
 /* Without a reserve, buyers at the full rate would keep a cache from renewing the sale that they poll. */
 static bool has_reserve(const struct admission_ticket *t, const struct limit *l)
 {
-    return t->is_anonymous && l->subject == LIMIT_ALL && l->rate.interval_ns != 0;
+    return t->is_anonymous && t->class != CLASS_ORDERS && l->subject == LIMIT_ALL &&
+           l->rate.interval_ns != 0;
 }
 
 static struct rate reserve_of(const struct limit *l)

@@ -10,7 +10,7 @@
  *
  * A limit checks an anonymous request against the total of all requests, and an authenticated one against the
  * authenticated ones alone. The total can thus exceed the limit by one burst, which anonymous requests then wait out.
- * A sixteenth of the rate of an `all` limit is reserved for them.
+ * A sixteenth of the rate of an `all` limit is reserved for them, except for forged payment events.
  *
  * Workers count limits together, in shared memory. Each has its own places and shares them out by itself, so a request
  * that meets no limit touches nothing shared.

@@ -314,7 +314,7 @@ bool connection_is_stalled(const struct connection *c)
 {
     uint64_t waited_ms = 0;
     if (c->http2 != NULL) {
-        waited_ms = http2_stalled_ms(c->http2);
+        waited_ms = c->writing ? 0 : http2_stalled_ms(c->http2);
     } else if (c->waiting == WAIT_BODY && c->first == NULL && !c->client.is_authenticated) {
         waited_ms = uv_now(c->server->loop) - c->waiting_since_ms;
     }

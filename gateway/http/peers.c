@@ -221,7 +221,7 @@ static bool can_make_room(const struct connection *c, const struct connection *n
 /* Whether it should go instead of one that was found earlier, and may be idle. */
 static bool is_better_victim(const struct connection *c, const struct connection *found)
 {
-    bool may_be_order = c->waiting != WAIT_IDLE && c->client.is_authenticated;
+    bool may_be_order = c->waiting != WAIT_IDLE && (c->client.is_authenticated || c->http2 != NULL);
     return !may_be_order && c->peer->count > MUCH_LARGER * found->peer->count;
 }
 
@@ -250,7 +250,9 @@ struct connection *peers_choose_victim(struct peers *all, const struct connectio
     }
     for (unsigned i = 0; i < SEARCH_MAX && i < most->count; i++) {
         struct connection *c = most->first;
-        if (c->waiting != WAIT_EVENTS && can_make_room(c, newcomer)) {
+        bool may_have_listeners =
+            c->waiting == WAIT_EVENTS || (c->waiting != WAIT_IDLE && connection_is_shared(c));
+        if (!may_have_listeners && can_make_room(c, newcomer)) {
             return c;
         }
         take_out(most, c);

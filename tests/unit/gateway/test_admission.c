@@ -272,13 +272,13 @@ static void test_anonymous_requests_get_the_rest_of_a_rate(void **state)
         admission_set_limits(a, &limits[i], 1);
         assert_int_equal(enter_until_refused(a, true, SECOND_NS), 6);
         assert_int_equal(enter_until_refused(a, false, SECOND_NS), 6);
-        for (uint64_t second = 2; second <= 10; second++) {
+        for (uint64_t second = 2; second <= 20; second++) {
             assert_int_equal(enter_until_refused(a, true, second * SECOND_NS), 0);
             assert_int_equal(enter_until_refused(a, false, second * SECOND_NS), 2);
         }
         /* The second burst is paid back in three seconds. */
-        assert_int_equal(enter_until_refused(a, true, 13 * SECOND_NS), 0);
-        assert_int_equal(enter_until_refused(a, true, 14 * SECOND_NS), 2);
+        assert_int_equal(enter_until_refused(a, true, 23 * SECOND_NS), 0);
+        assert_int_equal(enter_until_refused(a, true, 24 * SECOND_NS), 2);
     }
 }
 
@@ -290,7 +290,9 @@ static void test_buyers_at_the_full_rate_leave_a_sixteenth(void **state)
     admission_set_limits(a, &limit, 1);
     for (uint64_t second = 1; second <= 64; second++) {
         authenticated += enter_until_refused(a, false, second * SECOND_NS);
-        anonymous += enter_until_refused(a, true, second * SECOND_NS);
+        struct admission_ticket poll = ticket(CLASS_READS, 1, 0);
+        poll.is_anonymous = true;
+        anonymous += admission_enter(a, &poll, ANY_SALE, second * SECOND_NS) == ADMISSION_GRANTED;
     }
     assert_int_equal(anonymous, 4);
     assert_int_equal(anonymous + authenticated, 2 + 63);
