@@ -173,8 +173,8 @@ export interface paths {
          *     With `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve. Its `phase`
          *     and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
          *
-         *     - Immediately, if the entry has a `rank` and its offer's `line_heads` no longer show that it waits. If they do not show
-         *       that in this response, follow `next_ms`.
+         *     - Immediately, once none of the offer's `line_heads` has both a `rank` and a `quantity` at most those of the entry. Ranks
+         *       compare as text. If this response already has no such head for an entry with a `rank`, follow `next_ms` instead.
          *     - `watch.delay_ms` after `watch.until`, or after a change of the sale's `version` or `eligibility_exhausted`.
          *     - After the buyer has acted, when the page gets the focus, and every five minutes.
          *
