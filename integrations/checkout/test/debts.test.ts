@@ -64,9 +64,17 @@ async function restore(purchase: Purchase): Promise<void> {
     await db.query(`
         WITH forgotten AS (DELETE FROM checkout.refunds WHERE session_id = $1)
         UPDATE checkout.sessions
-        SET reported = NULL, as_of = NULL, manual_refunds = 0, manual_entries = NULL, owed = 0, obstacle = NULL
+        SET reported = NULL, as_of = NULL, manual_refunds = 0, manual_entries = NULL, owed = 0, obstacle = NULL,
+            call_off_entry = NULL
         WHERE id = $1`, [purchase.checkout.id])
     await runJob(purchase)
+    await shop.idle()
+}
+
+async function callOff(off: string, purchases: Purchase[]): Promise<void> {
+    await db.query("INSERT INTO checkout.call_offs VALUES ($1, '', false)", [off])
+    await db.query("INSERT INTO checkout.jobs (queue, key) SELECT 'undo', unnest($1::text[])",
+        [purchases.map(({ order }) => `${order} ${off}`)])
     await shop.idle()
 }
 
@@ -134,10 +142,7 @@ describe("a debt", { concurrency: true }, () => {
         await shop.admin.call("exchangeOrder", { path: { order: exchanged.order }, body: { lines } })
         for (const paid of purchases) paid.payment.dispute(paid === part || paid === exchanged ? 5000 : 12_000)
         await shop.idle()
-        await db.query("INSERT INTO checkout.call_offs VALUES ($1, '', false)", [off])
-        await db.query("INSERT INTO checkout.jobs (queue, key) SELECT 'undo', unnest($1::text[])",
-            [purchases.map(({ order }) => `${order} ${off}`)])
-        await shop.idle()
+        await callOff(off, purchases)
         for (const { payment } of purchases) payment.closeDispute(payment.disputes[0]!, "won")
         assert.equal(await listed(failed), 12_000)
         assert.deepEqual(purchases.map(({ payment }) => payment.balance), [0, 0, 0, 12_000])
@@ -147,6 +152,36 @@ describe("a debt", { concurrency: true }, () => {
         await support.act(whole.order, "waive")
         assert.deepEqual([await listed(whole), whole.payment.balance], [0, 12_000])
     })
+
+    test("that was waived before a call-off does not reduce its refund", async () => {
+        const off = await shop.createSale(), paid = await buyAndUndo("cancelRefund", 3000, off)
+        await support.act(paid.order, "waive")
+        paid.payment.dispute(2000)
+        await shop.idle()
+        await callOff(off, [paid])
+        paid.payment.closeDispute(paid.payment.disputes[0]!, "won")
+        assert.deepEqual([await listed(paid), paid.payment.balance], [0, 0])
+    })
+
+    for (const ending of ["recorded", "waived"]) {
+        test(`that was waived after a call-off stays waived, and a won dispute is listed until it is ${ending}`, async () => {
+            const off = await shop.createSale(), paid = await buy(off)
+            paid.payment.dispute(2000)
+            await shop.idle()
+            await callOff(off, [paid])
+            assert.equal(await listed(paid), 10_000)
+            await support.act(paid.order, "waive")
+            await shop.idle()
+            paid.payment.closeDispute(paid.payment.disputes[0]!, "won")
+            assert.deepEqual([await listed(paid), paid.payment.balance], [2000, 12_000])
+            await (ending === "waived" ? support.act(paid.order, "waive") : recordRefund(shop, paid.order, { amount: 2000 }))
+            const expected = [0, ending === "waived" ? 12_000 : 10_000]
+            assert.deepEqual([await listed(paid), paid.payment.balance], expected)
+            await restore(paid)
+            assert.deepEqual([await listed(paid), paid.payment.balance], expected)
+            assert.doesNotMatch(alertsOf(shop, paid).join(), /more than is recorded/)
+        })
+    }
 
     test("includes a refund from the dashboard that failed before the service saw it", async () => {
         const paid = await buy()

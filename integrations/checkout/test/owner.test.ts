@@ -5,6 +5,7 @@ import { beaconOf, drawSourceFor } from "../src/owner/beacon.js"
 import { decimalsOf } from "../src/owner/definition.js"
 import { Shop, Signal, STAFF, tokenIn, until } from "./support/index.js"
 import { GatewayProxy } from "./support/proxy.js"
+import { eraseRefundReasons } from "./support/purchases.js"
 import { ROLES, StaffMember, type StaffPage, TEAM } from "./support/staff.js"
 
 const OWNER = "owner@shop.example"
@@ -321,11 +322,12 @@ test("an expired order that is paid after the call-off is refunded, and gets no 
     assert.match(await figuresOf(sale), /not paid through this service: 1/)
 })
 
-test("a second call-off leaves a cancelled refund to support", async () => {
+test("a second call-off leaves a cancelled refund to support, also if the buyer was erased", async () => {
     const sale = await shop.createSale(), { order, checkout } = await shop.buy(sale), payment = checkout.paymentMade()
     const confirmation = "Halden Runner"
     await press(sale, "call-off", { confirmation })
     await shop.idle()
+    await eraseRefundReasons(shop, order)
     payment.cancelRefund(payment.refunds[0]!)
     await shop.idle()
     const { token, seen } = await formAt(`${pathOf(sale)}/edit`)

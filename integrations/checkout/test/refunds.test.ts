@@ -1,9 +1,7 @@
 // Money that goes back: refunds from holdfast and at Stripe, failed refunds and disputes. The buyer is never paid twice.
 import assert from "node:assert/strict"
 import { randomUUID } from "node:crypto"
-import { execFile } from "node:child_process"
 import { after, before, describe, test } from "node:test"
-import { promisify } from "node:util"
 import { Holdfast } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import pg from "pg"
@@ -11,7 +9,7 @@ import type Stripe from "stripe"
 import { releaseHold } from "../src/payments/holds.js"
 import { type Payment, type Purchase, Shop } from "./support/index.js"
 import {
-    alertsOf, assertOutcome, beforeExpiry, cancel, holdOf, type Outcome, recordRefund, warehouseRows,
+    alertsOf, assertOutcome, beforeExpiry, cancel, eraseRefundReasons, holdOf, type Outcome, recordRefund, warehouseRows,
 } from "./support/purchases.js"
 import { STAFF } from "./support/shop.js"
 
@@ -151,10 +149,7 @@ describe("money that goes back", { concurrency: true }, () => {
         test("as manual is left out after an erasure has deleted the reason of an earlier one", async () => {
             const paid = await buy()
             await refund(paid, 3000, "manual")
-            // holdfast itself erases a buyer only a day after the sale.
-            const erased = await promisify(execFile)("psql", [shop.cluster.postgresUrl("holdfast"), "-Xc",
-                `UPDATE holdfast.refunds SET reason = NULL WHERE order_id = holdfast.order_id('${paid.order}')`])
-            assert.equal(erased.stdout, "UPDATE 1\n")
+            await eraseRefundReasons(shop, paid.order)
             await refund(paid, 2000, "manual")
             await refund(paid, 1000)
             await assertOutcome(shop, paid, { ...afterRefunds(1000), refunded: 6000 })

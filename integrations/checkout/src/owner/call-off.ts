@@ -8,7 +8,7 @@ import { queueMail } from "../mail/queue.js"
 import type { Service } from "../service.js"
 import { listRecords, shippedSkus } from "../staff/orders.js"
 
-const REASON = "the drop was called off"
+export const CALL_OFF_REASON = "the drop was called off"
 
 export interface CallOff {
     sale_id: string
@@ -39,14 +39,10 @@ export function requestUndo({ jobs }: Service, db: Queryable, sale: string, orde
     return jobs.request(db, "undo", `${order} ${sale}`)
 }
 
-/** If that refund was undone, support decides about the payment, so a second call-off must not repeat it. */
-async function hasCallOffRefund({ holdfast }: Service, order: string): Promise<boolean> {
-    return (await holdfast.call("getOrderPayments", { path: { order } })).refunds.some(refund => refund.reason === REASON)
-}
-
-const WITH_UNDONE_REFUND = `
+/** If a call-off's refund was undone, support decides about the payment, so a second call-off must not repeat it. */
+const LEFT_TO_SUPPORT = `
     SELECT sessions.id FROM checkout.refunds JOIN checkout.sessions ON sessions.id = session_id
-    WHERE sale_id = $1 AND refunds.state IN ('failed', 'cancelled', 'dropped', 'waived')`
+    WHERE sale_id = $1 AND call_off_entry IS NOT NULL AND refunds.state IN ('failed', 'cancelled', 'dropped', 'waived')`
 
 export async function callOffSale(service: Service, { key: sale, db }: Job): Promise<undefined> {
     const { holdfast } = service
@@ -60,11 +56,11 @@ export async function callOffSale(service: Service, { key: sale, db }: Job): Pro
         }
         await service.manager.call("closeSale", { path })
     }
-    const { rows } = await db.query<{ id: string }>(WITH_UNDONE_REFUND, [sale])
-    const withUndone = new Set<string | null>(rows.map(row => row.id))
+    const { rows } = await db.query<{ id: string }>(LEFT_TO_SUPPORT, [sale])
+    const leftToSupport = new Set<string | null>(rows.map(row => row.id))
     for await (const records of listRecords(service, { ...found, page: {} }, ["pending_payment", "paid"])) {
-        for (const { order, paid_with, session_id } of records) {
-            if (order.replaced_by || withUndone.has(session_id) && await hasCallOffRefund(service, paid_with)) continue
+        for (const { order, session_id } of records) {
+            if (order.replaced_by || leftToSupport.has(session_id)) continue
             await requestUndo(service, db, sale, order.order_id)
         }
     }
@@ -83,7 +79,7 @@ export async function undoOrder(service: Service, { key, db }: Job): Promise<und
     await queueMail(service, db, { kind: "called-off", sale: order.sale_id, user: order.user_id })
     const path = { order: order.order_id }
     if (order.status === "pending_payment") await service.holdfast.call("cancelOrder", { path })
-    else await service.holdfast.call("refundOrder", { path, body: { restock: !isShipped, reason: REASON } })
+    else await service.holdfast.call("refundOrder", { path, body: { restock: !isShipped, reason: CALL_OFF_REASON } })
 }
 
 export interface Progress {

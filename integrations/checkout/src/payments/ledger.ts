@@ -130,6 +130,17 @@ export class Ledger {
         this.add({ id: `dropped ${this.rows.length}`, state: "dropped", amount })
     }
 
+    /** Lists a debt for the staff that holdfast does not have. */
+    addDropped(amount: number): void {
+        this.add({ id: `promised ${this.rows.length}`, state: "recorded", amount })
+        this.drop(amount)
+    }
+
+    waivedAfter(id: string | null): number {
+        const position = this.rows.findIndex(row => row.id === id)
+        return position < 0 ? 0 : sum(this.rows.slice(position).filter(row => row.state === "waived"))
+    }
+
     /** The service refunds all that is due, so its refund is for the row that it names and for all before that. */
     private matchOwn(refund: Refund, waiting: Entry[]): void {
         this.addEntries(waiting, () => waiting.some(entry => entry.id === refund.entry))

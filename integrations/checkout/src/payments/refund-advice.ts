@@ -17,7 +17,7 @@ export const OBSTACLES = {
     refused: `Stripe has refused the refund. Do not record it again. ${SETTLE}`,
     kept: `The refund of a payment that paid no order was cancelled. ${SETTLE}`,
     cancelled: `A refund was cancelled at Stripe. ${DECIDE}`,
-    dropped: `holdfast has removed a refund before it was made. ${DECIDE}`,
+    dropped: `A promised refund was not made, and holdfast does not have it. ${DECIDE}`,
     disputed: "The payment is disputed. Pay nothing unless you have lost the dispute and it did not return this money.",
     lost: "holdfast no longer has the order. Refund it in Stripe's dashboard.",
     unfunded: "Add funds to your Stripe balance.",
@@ -51,7 +51,7 @@ export const ADVICE = {
         + "refunded, but the service cannot confirm that you owe it. The service removes it from the order's refunds, and does "
         + "not pay it. The order is on hold. Compare it with the payment at Stripe, record a refund again if one that you owe "
         + "the buyer is missing, and release the order on the staff page.",
-    dropped: "After a won dispute, a cancelled refund or a restore, holdfast has removed a recorded refund that the "
+    dropped: "After a won dispute, a cancelled refund or a restore, holdfast lacks a promised refund that the "
         + `buyer has not received. ${DECIDE} ${LISTED} The order is on hold until you release it.`,
     overlap: "One refund was made while another was still open, or the service cannot tell their sequence. The amount below "
         + "was counted towards the other refund, so the buyer gets it only once. If the buyer is to get both, record another "

@@ -154,9 +154,9 @@ export function emptiesCharge(money: Money, amount: number): boolean {
     return amount === money.paid - sum(effective(money))
 }
 
-/** Whether a dispute has given the shop money back that is neither owed to the buyer nor waived. */
-export function keepsReinstated(money: Money, ledger: Ledger): boolean {
-    return money.disputes.some(dispute => dispute.reinstated > 0) && restOf(money) > ledger.owed() + sum(ledger.inState(["waived"]))
+/** If a dispute has given money back, this is what the shop has of the payment beyond its debts. */
+export function keptAfterDispute(money: Money, ledger: Ledger): number {
+    return money.disputes.some(dispute => dispute.reinstated > 0) ? restOf(money) - ledger.owed() : 0
 }
 
 /** Whether the shop has recorded enough refunds without units to cover a unit that is still to be shipped. */

@@ -10,7 +10,7 @@ import type { Queryable } from "../database.js"
 import { unlessMissing } from "../errors.js"
 import { ISOLATED, NotYet, type Job } from "../jobs.js"
 import { queueMail, warnStaff } from "../mail/queue.js"
-import { findCallOff, requestUndo } from "../owner/call-off.js"
+import { CALL_OFF_REASON, findCallOff, requestUndo } from "../owner/call-off.js"
 import type { Service } from "../service.js"
 import { toStripe } from "./currency.js"
 import type { Debt } from "./debts.js"
@@ -18,7 +18,7 @@ import { setHolds, type Hold } from "./holds.js"
 import { Ledger, type Entry } from "./ledger.js"
 import { ADVICE, NO_FUNDS, NO_PERMISSION } from "./refund-advice.js"
 import {
-    compareDebts, confirmedDebt, emptiesCharge, holdsAtStripe, keepsReinstated, planOverlap, planRefund, planReports,
+    compareDebts, confirmedDebt, emptiesCharge, holdsAtStripe, keptAfterDispute, planOverlap, planRefund, planReports,
     planStaleReport, type Alert, type Money, type Plan, type Report, type Standing,
 } from "./refund-plan.js"
 import { parseDispute, parseRefund, parseSettlements, sum } from "./refund-states.js"
@@ -166,12 +166,15 @@ export class Refunds {
         }
         const { refunds } = await this.service.holdfast.call("getOrderPayments", { path: { order: order.order_id } })
         if (sum(refunds) !== order.refunded_amount) throw new NotYet("holdfast has not written the refund to PostgreSQL yet.")
-        const entries = refunds.filter(({ by }) => by !== "platform").map(({ refunded_at, amount, reason, lines }, index): Entry => {
+        const byShop = refunds.filter(({ by }) => by !== "platform")
+        const entries = byShop.map(({ refunded_at, amount, reason, lines }, index): Entry => {
             const id = `${index} ${refunded_at}`
             const isManual = MANUAL.test(reason ?? "") || this.row.manual_entries?.ids.includes(id)
             const isForGoods = lines.length > 0 || reason === "exchange"
             return { id, state: isManual ? "manual" : "recorded", amount, time: Date.parse(refunded_at), isForGoods }
         })
+        const calledOff = entries[byShop.findIndex(({ reason }) => reason === CALL_OFF_REASON)]
+        if (calledOff && !this.row.call_off_entry) await updateSession(this.db, this.row, { call_off_entry: calledOff.id })
         if (await this.countManual(entries.filter(entry => entry.state === "manual")) > 0) {
             await this.report()
             return this.executeRecorded(await this.service.order(order.order_id))
@@ -183,10 +186,7 @@ export class Refunds {
         this.ledger.match([...entries, ...this.settlements], this.money.refunds, confirmedDebt(this.money, refunds), notices)
         await this.alert(planOverlap(this.money, this.ledger))
         await this.agreeWithHoldfast(order.refunded_amount, String(refunds.length))
-        // A call-off could not refund what a dispute had taken at the time.
-        if (keepsReinstated(this.money, this.ledger) && await findCallOff(this.db, order.sale_id)) {
-            await requestUndo(this.service, this.db, order.sale_id, order.order_id)
-        }
+        await this.completeCallOff(order)
         const exchanged = order.replaced_by ? await this.service.order(order.replaced_by) : undefined
         const { lines } = exchanged ?? order
         await this.execute({ is: "accepted", order, lines })
@@ -205,6 +205,15 @@ export class Refunds {
         this.money.manual += added
         await updateSession(this.db, this.row, { manual_refunds: String(counted + added), manual_entries: present })
         return added
+    }
+
+    /** A call-off could not refund what a dispute had taken at the time. Repeating it would also pay what staff have waived. */
+    private async completeCallOff({ sale_id, order_id }: Schemas["Order"]): Promise<void> {
+        const waived = this.ledger.waivedAfter(this.row.call_off_entry)
+        const due = keptAfterDispute(this.money, this.ledger) - waived
+        if (due <= 0) return
+        if (waived > 0) this.ledger.addDropped(due)
+        else if (await findCallOff(this.db, sale_id)) await requestUndo(this.service, this.db, sale_id, order_id)
     }
 
     /** Where holdfast and the ledger differ, the service pays the smaller debt and leaves the difference to the staff. */

@@ -53,6 +53,8 @@ export interface SessionRow {
     manual_refunds: string
     /** Those of them that holdfast listed when they were last counted. */
     manual_entries: { ids: string[], amount: number } | null
+    /** The first refund that a call-off has recorded. Its reason is lost when the buyer is erased. */
+    call_off_entry: string | null
     /** When holdfast was last told a total of refunds. */
     as_of: Date | null
     /** Why the warehouse must not ship. */

@@ -12,7 +12,8 @@ export default `
     ALTER TABLE checkout.sessions
         ADD owed bigint NOT NULL DEFAULT 0,
         ADD delayed bigint NOT NULL DEFAULT 0,
-        ADD obstacle text;
+        ADD obstacle text,
+        ADD call_off_entry text;
     CREATE INDEX ON checkout.sessions (order_id) WHERE owed + delayed > 0;
 
     UPDATE checkout.jobs SET due_at = now() WHERE queue = 'payment'

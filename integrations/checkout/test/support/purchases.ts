@@ -1,5 +1,7 @@
 // What the tests of money share: situations of a purchase, and its outcome on all sides.
 import assert from "node:assert/strict"
+import { execFile } from "node:child_process"
+import { promisify } from "node:util"
 import type { Schemas } from "@holdfast/client"
 import { Signal, until } from "@holdfast/fixture"
 import { parse } from "csv-parse/sync"
@@ -101,4 +103,11 @@ export async function nearDeadline(shop: Shop, options: SaleOptions = {}, prepar
 /** The buyer follows Stripe's redirect after paying. Returns where the service sends them. */
 export async function comeBack(shop: Shop, { checkout }: Purchase): Promise<string> {
     return locationOf(await shop.fetch(checkout.successUrl))
+}
+
+/** As erasing the buyer does, which holdfast allows only a day after the sale. */
+export async function eraseRefundReasons(shop: Shop, order: string): Promise<void> {
+    const { stdout } = await promisify(execFile)("psql", [shop.cluster.postgresUrl("holdfast"), "-Xc",
+        `UPDATE holdfast.refunds SET reason = NULL WHERE order_id = holdfast.order_id('${order}') AND reason IS NOT NULL`])
+    assert.equal(stdout, "UPDATE 1\n")
 }
