@@ -1,16 +1,24 @@
-"""Runs the stages of tools/test, one after the other. Each stage finishes its build before it starts a test."""
+"""Runs the stages of tools/test, one after the other.
+
+Cluster tests leave the processors idle for much of their time. The background uses it at low priority, for the builds of the
+later stages and then for their tests that do not depend on real time.
+"""
 import argparse
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
+import shlex
 import signal
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 
 import node
+from commands import LOW_PRIORITY, Commands
 from stages import QUICK, STAGES, Build, Node, Run, Stage
 from tally import Tally
 
@@ -23,26 +31,8 @@ ENVIRONMENT = {
 PERTURB_PATTERN = "165"
 # Hundreds of processes import these modules, and many of them write no bytecode.
 SHARED_PYTHON = ("tools/local", "tools/chaos", "tests/support")
-
-
-def call(*command: str, **environment: str) -> bool:
-    """When the runner is interrupted, it ends the command and waits for it."""
-    with subprocess.Popen(command, env={**os.environ, **environment}, stdin=subprocess.DEVNULL) as child:
-        try:
-            return child.wait() == 0
-        except KeyboardInterrupt:
-            child.terminate()
-            child.wait()
-            raise
-
-
-def quietly(*command: str, **environment: str) -> bool:
-    """Shows the output only if the command fails."""
-    done = subprocess.run(command, env={**os.environ, **environment}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
-    if done.returncode != 0:
-        print("\n".join(done.stdout.splitlines()[-60:]))
-    return done.returncode == 0
+# Meson starts each test in a session of its own.
+IN_BACKGROUND = (f"--wrapper={shlex.quote(LOW_PRIORITY)}", "--timeout-multiplier=40")
 
 
 def targets_of(build: Build) -> list[str]:
@@ -57,41 +47,57 @@ def targets_of(build: Build) -> list[str]:
 class Runner:
     def __init__(self) -> None:
         self.tally = Tally(skips_fail=bool(os.environ.get("CI")))
-        self.built: dict[Build, bool] = {}
+        self.foreground = Commands(background=False)
+        self.background = Commands(background=True)
+        self.node_path = node.find_search_path(os.environ["PATH"]) or ""
+        # Each build and preparation happens once, because repeating it could disturb the tests of an earlier stage.
+        self.made: dict[Build | tuple[str, ...], bool] = {}
         self.times: list[str] = []
 
-    def build(self, build: Build) -> bool:
-        if build not in self.built:
+    def build(self, commands: Commands, build: Build) -> bool:
+        if build not in self.made:
             print(f"building {build.folder} with {build.compiler}")
-            good = not build.before or quietly(*build.before)
-            good = good and (pathlib.Path(build.folder, "build.ninja").exists() or quietly(
+            good = not build.before or commands.quietly(*build.before)
+            good = good and (pathlib.Path(build.folder, "build.ninja").exists() or commands.quietly(
                 "meson", "setup", build.folder, *build.options, CC=f"ccache {build.compiler}", CC_LD=build.linker))
-            good = good and quietly("ninja", "-C", build.folder, "build.ninja")  # Updates the list of tests.
-            good = good and quietly("ninja", "-C", build.folder, *targets_of(build))
-            self.built[build] = self.tally.count(f"build {build.folder}", good)
-        return self.built[build]
+            good = good and commands.quietly("ninja", "-C", build.folder, "build.ninja")  # Updates the list of tests.
+            good = good and commands.quietly("ninja", "-C", build.folder, *targets_of(build))
+            self.made[build] = self.tally.count(f"build {build.folder}", good)
+        return self.made[build]
 
-    def test(self, stage: str, number: int, build: Build, run: Run) -> None:
-        base = f"{stage}-{number}"
-        logs = pathlib.Path(build.folder, "meson-logs")
-        for old in logs.glob(base + "*"):
-            old.unlink()
-        good = call("meson", "test", "-C", build.folder, "--no-rebuild", "--print-errorlogs", "--logbase", base,
-                    "--num-processes", str(run.jobs), *run.options, *(f"--suite={suite}" for suite in run.suites), *run.names,
-                    MALLOC_PERTURB_=PERTURB_PATTERN if run.perturb else "0")
-        # Meson appends the name of the test setup to the name of its log.
-        self.tally.read_log(stage, next(logs.glob(base + "*.json"), logs / base), good)
-
-    def find_node(self, stage: str) -> bool:
-        path = node.find_search_path(os.environ["PATH"])
-        if path is None:
+    def prepare(self, commands: Commands, name: str, stage: Stage) -> bool:
+        if stage.node and not self.node_path:
             print(node.MISSING)
-            return self.tally.count(f"{stage}: {node.MISSING}", False)
-        os.environ["PATH"] = path
+            return self.tally.count(f"{name}: {node.MISSING}", False)
+        if not all(self.build(commands, build) for build in (stage.build, *stage.further_builds)):
+            return False
+        for command in stage.prepare:
+            if command not in self.made:
+                print(" ".join(command))
+                good = commands.quietly(*command, PATH=self.search_path(stage))
+                self.made[command] = self.tally.count(f"{name}: {' '.join(command)}", good)
+            if not self.made[command]:
+                return False
         return True
 
+    def search_path(self, stage: Stage) -> str:
+        return self.node_path if stage.node else os.environ["PATH"]
+
+    def test(self, commands: Commands, name: str, stage: Stage, run: Run) -> None:
+        base = f"{name}-{stage.runs.index(run) + 1}"
+        logs = pathlib.Path(stage.build.folder, "meson-logs")
+        for old in logs.glob(base + "*"):
+            old.unlink()
+        good = commands.call(
+            "meson", "test", "-C", stage.build.folder, "--no-rebuild", "--print-errorlogs", "--logbase", base,
+            "--num-processes", str(run.jobs), *run.options, *(IN_BACKGROUND if commands.background else ()),
+            *(f"--suite={suite}" for suite in run.suites), *run.names,
+            MALLOC_PERTURB_=PERTURB_PATTERN if run.perturb else "0", PATH=self.search_path(stage))
+        # Meson appends the name of the test setup or the wrapper to the name of its log.
+        self.tally.read_log(name, next(logs.glob(base + "*.json"), logs / base), good)
+
     def test_with_node(self, stage: str, build: Build, part: Node) -> None:
-        environment = {"BUILD_DIR": os.path.abspath(build.folder)}
+        environment = {"BUILD_DIR": os.path.abspath(build.folder), "PATH": self.node_path}
         tests = node.find_tests([pathlib.Path(package) for package in part.packages], slow=part.slow)
         if part.packages and not tests:
             self.tally.count(f"{stage}: no test file was found", False)
@@ -100,7 +106,7 @@ class Runner:
                 results = pool.map(lambda test: node.run_test(*test, environment), tests)
                 for command in part.checks:  # They use the time in which the first tests wait.
                     print(" ".join(command))
-                    self.tally.count(f"{stage}: {' '.join(command)}", call(*command, **environment))
+                    self.tally.count(f"{stage}: {' '.join(command)}", self.foreground.call(*command, **environment))
                 for (package, source), (good, skipped, output) in zip(tests, results):
                     print(f"{package / source}: OK" if good else f"{output}{package / source}: FAIL")
                     if good and skipped:
@@ -111,23 +117,47 @@ class Runner:
                 pool.shutdown(wait=False, cancel_futures=True)
                 node.interrupt()
 
-    def stage(self, name: str, stage: Stage) -> None:
+    def test_in_foreground(self, name: str, stage: Stage, runs: list[Run]) -> None:
+        if not runs and not stage.node:
+            return
         print(f"\n== {name}")
+        with self.timing(name):
+            for run in runs:
+                self.test(self.foreground, name, stage, run)
+            if stage.node:
+                self.test_with_node(name, stage.build, stage.node)
+
+    def test_in_background(self, name: str, stage: Stage, run: Run, prepared: concurrent.futures.Future[bool]) -> None:
+        if prepared.result():
+            self.test(self.background, name, stage, run)
+
+    @contextlib.contextmanager
+    def timing(self, what: str) -> Iterator[None]:
         started = time.monotonic()
-        if stage.node and not self.find_node(name):
-            return
-        if not all(self.build(build) for build in (stage.build, *stage.further_builds)):
-            return
-        for command in stage.prepare:
-            print(" ".join(command))
-            if not self.tally.count(f"{name}: {' '.join(command)}", quietly(*command)):
-                return
-        built = time.monotonic()
-        for number, run in enumerate(stage.runs, 1):
-            self.test(name, number, stage.build, run)
-        if stage.node:
-            self.test_with_node(name, stage.build, stage.node)
-        self.times.append(f"{name}: build {built - started:.0f} s, tests {time.monotonic() - built:.0f} s")
+        yield
+        self.times.append(f"{what}: {time.monotonic() - started:.0f} s")
+
+    def run(self, chosen: dict[str, Stage]) -> None:
+        (first_name, first), *later = chosen.items()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool, self.timing("in all"):
+            try:
+                with self.timing("first build"):
+                    is_prepared = self.prepare(self.foreground, first_name, first)
+                prepared = {name: pool.submit(self.prepare, self.background, name, stage) for name, stage in later}
+                untimed = [pool.submit(self.test_in_background, name, stage, run, prepared[name])
+                           for name, stage in later for run in stage.runs if run.untimed]
+                if is_prepared:
+                    self.test_in_foreground(first_name, first, list(first.runs))
+                for name, stage in later:
+                    if prepared[name].result():
+                        self.test_in_foreground(name, stage, [run for run in stage.runs if not run.untimed])
+                if not all(test.done() for test in untimed):
+                    print("\nwaiting for the tests in the background")
+                for test in untimed:
+                    test.result()
+            finally:
+                self.background.stop()
+                self.foreground.stop()
 
 
 def parse() -> argparse.Namespace:
@@ -147,18 +177,19 @@ def main() -> int:
     if subprocess.run(["tools/setup", *(["--yes"] if options.yes else []), *chosen], check=False).returncode != 0:
         return 1
     sys.stdout.reconfigure(line_buffering=True)
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    for ending in (signal.SIGTERM, signal.SIGHUP):  # A closed terminal does not reach the background's session.
+        if signal.getsignal(ending) != signal.SIG_IGN:
+            signal.signal(ending, signal.default_int_handler)
     os.environ.update(ENVIRONMENT)
-    quietly(sys.executable, "-m", "compileall", *SHARED_PYTHON)
     runner = Runner()
+    runner.foreground.quietly(sys.executable, "-m", "compileall", *SHARED_PYTHON)
     with tempfile.TemporaryDirectory(prefix="hf-initdb-", dir="/tmp") as databases:
         # initdb runs once. Every private PostgreSQL starts from a copy of the result.
         os.chmod(databases, 0o711)
-        if quietly("tests/support/private_pg.py", "init", databases):
+        if runner.foreground.quietly("tests/support/private_pg.py", "init", databases):
             os.environ["HOLDFAST_INITDB"] = f"{databases}/data"
         try:
-            for name, stage in chosen.items():
-                runner.stage(name, stage)
+            runner.run(chosen)
         except KeyboardInterrupt:
             runner.tally.count("the run was interrupted", False)
     print("\n".join(["", *runner.times, runner.tally.report()]))

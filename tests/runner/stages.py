@@ -34,6 +34,7 @@ class Run:
     # glibc fills allocated and freed memory with a pattern, which exposes reads of uninitialised memory. That would cost
     # cluster tests a fifth of their time, most of it in PostgreSQL and Python; ASan and valgrind check whole nodes.
     perturb: bool = False
+    untimed: bool = False  # The verdicts do not depend on real time, so the tests may run in the background.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,7 +50,7 @@ class Node:
 class Stage:
     build: Build
     runs: tuple[Run, ...]
-    # Further builds and commands that come before the tests, so that no test runs beside a compiler.
+    # Further builds and commands that come before the tests, so that no test starts a compiler.
     further_builds: tuple[Build, ...] = ()
     prepare: tuple[tuple[str, ...], ...] = ()
     node: Node | None = None
@@ -93,8 +94,9 @@ STAGES = {
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),
-    "faults": Stage(GCC, (Run(("sim-long", "fuzz-smoke"), perturb=True), clusters("faults")), further_builds=(FAILPOINTS,)),
-    "lint": Stage(GCC, (Run(("lint",)),),
+    "faults": Stage(GCC, (Run(("sim-long", "fuzz-smoke"), perturb=True, untimed=True), clusters("faults")),
+                    further_builds=(FAILPOINTS,)),
+    "lint": Stage(GCC, (Run(("lint",), untimed=True),),
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "integrations": Stage(GCC, (), prepare=WORKSPACE,
                           node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),

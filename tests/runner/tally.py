@@ -14,15 +14,12 @@ EMULATED_STAGE = "arm64"
 class Tally:
     def __init__(self, skips_fail: bool) -> None:
         self.skips_fail = skips_fail
-        self.passed = 0
+        self.passed: list[str] = []  # Two threads append to these lists.
         self.failed: list[str] = []
         self.skipped: list[str] = []
 
     def count(self, name: str, good: bool) -> bool:
-        if good:
-            self.passed += 1
-        else:
-            self.failed.append(name)
+        (self.passed if good else self.failed).append(name)
         return good
 
     def skip(self, name: str, reasons: list[str]) -> None:
@@ -49,5 +46,5 @@ class Tally:
             self.failed.append(f"{stage}: meson test did not run to its end")
 
     def report(self) -> str:
-        total = f"{self.passed} passed, {len(self.failed)} failed" + (f", {len(self.skipped)} skipped" if self.skipped else "")
+        total = f"{len(self.passed)} passed, {len(self.failed)} failed" + (f", {len(self.skipped)} skipped" if self.skipped else "")
         return "\n".join([*(f"skipped: {s}" for s in self.skipped), *(f"FAILED: {f}" for f in self.failed), total])

@@ -3,7 +3,10 @@
 
 Usage: test_runner.py BUILD
 """
+import contextlib
+import io
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -12,7 +15,8 @@ import tempfile
 import unittest
 
 import node
-from stages import GCC, STAGES
+from run import Runner
+from stages import GCC, STAGES, Build, Run, Stage
 from tally import Tally
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -27,6 +31,12 @@ test('whole', sh, args: ['-c', 'echo no tool; exit 77'], suite: 'all')
 test('part', sh, args: ['-c', 'echo "SKIPPED: no root" >&2'], suite: 'all')
 test('cmocka', sh, args: ['-c', 'echo "[  SKIPPED ] test_ring"'], suite: 'all')
 test('unittest', sh, args: ['-c', 'echo "OK (skipped=2)" >&2'], suite: 'all')
+"""
+# The two tests meet at a named pipe, so they end only if they run at the same time.
+OVERLAPPING = """project('overlapping')
+sh = find_program('sh')
+test('waits', sh, args: ['-c', 'cat ../pipe >../priority'], suite: 'waits', timeout: 240)
+test('computes', sh, args: ['-c', 'nice >../pipe; false'], suite: 'computes')
 """
 
 
@@ -87,6 +97,21 @@ class Counting(unittest.TestCase):
         tally = Tally(skips_fail=False)
         tally.read_log("s", self.log.with_name("missing.json"), True)
         self.assertEqual(tally.report().splitlines()[-1], "0 passed, 1 failed")
+
+
+class Background(unittest.TestCase):
+    def test_it_runs_beside_an_earlier_stage_and_its_failures_count(self):
+        build = Build("build", "gcc", ())
+        untimed = (Run(("computes",), untimed=True),)
+        with tempfile.TemporaryDirectory() as top, contextlib.chdir(top), contextlib.redirect_stdout(io.StringIO()):
+            pathlib.Path("meson.build").write_text(OVERLAPPING)
+            os.mkfifo("pipe")
+            runner = Runner()
+            runner.run({"first": Stage(build, (Run(("waits",)),)), "second": Stage(build, untimed),
+                        "third": Stage(build, untimed, prepare=(("false",),))})
+            self.assertGreaterEqual(int(pathlib.Path("priority").read_text()), 10)
+        self.assertEqual(runner.tally.passed, ["build build", "first: waits"])
+        self.assertEqual(runner.tally.failed, ["third: false", "second: computes"])
 
 
 class FindingNode(unittest.TestCase):

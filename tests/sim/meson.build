@@ -69,5 +69,5 @@ foreach guard : [['watermark', 'check_moved', 20], ['commit', '', 20],
       '--expect-violation', '--expect-check', guard[1], '--quiet'])
 endforeach
 # A failing run becomes smaller, what is printed replays it, and a violation shows its last lines.
-test('sim shrink', find_program('/usr/bin/python3'), args: [files('shrink_test.py'), sim], suite: 'sim-long',
+test('sim shrink', find_program('/usr/bin/python3'), args: [files('shrink_test.py'), sim], suite: 'faults',
   timeout: 400)
