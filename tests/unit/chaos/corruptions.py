@@ -248,6 +248,17 @@ def done_again_under_one_key(run):
     ret["index"] = ret.pop("reply_index")
 
 
+@spoils("outbox", "postgres", "witness")
+def done_again_after_a_lost_answer(run: Run) -> None:
+    """Only its event tells of the first execution."""
+    answered = {call.get("key") for call, _ in run.find(code="OK")}
+    replays = [(run.calls[x["id"]], x) for x in run.rets.values() if x.get("replayed") and x["code"] == "OK"]
+    ret = run.choose([x for call, x in replays if call["key"] not in answered and x["index"] != x["reply_index"]
+                      and call["op"] in ("pay", "cancel", "refund", "grant", "revoke") and not x.get("existed")])
+    del ret["replayed"]
+    ret["index"] = ret.pop("reply_index")
+
+
 @spoils("witness")
 def two_keys_one_order(run):
     placed = list(run.find("place", code="OK"))

@@ -171,7 +171,7 @@ class SpoiltHistories(unittest.TestCase):
     def test_a_lost_answer_makes_no_corruption_harmless(self) -> None:
         """Only a replay tells of a grant in history 7, and of a lease's release in history 32."""
         self.assertTrue(self.found("done_again_under_one_key", *made(7), seed=7))
-        self.found("two_holders_at_a_time", *made(32), seed=32)
+        self.assertIsNone(self.found("two_holders_at_a_time", *made(32), seed=32))
 
     def test_eligibility_after_several_calls_in_one_batch(self) -> None:
         """Exactly one final state passes, in whichever order the answers arrive."""
