@@ -19,11 +19,11 @@ PAGE = TOP / "docs/reference/benchmarks.md"
 MEASURE, CROWD = "tests/bench/measure.py --build BUILD --short ", "tests/bench/crowd.py --build BUILD --short "
 PATH = "tests/bench/whole_path.py --build BUILD --short "
 OF_OTHER_TESTS = {"tests/bench/path_report.py results.json": "bench-figures",
-                  "tests/bench/small_host.py build": "bench-small-host",
+                  "tests/bench/small_host.py build-demo": "bench-small-host",
                   "tests/integration/year/year.py build-test --no-restarts --hour 3": "bench-year",
                   "tests/bench/recovery.py build-test": "bench-recovery",
-                  "tests/integration/cluster/membership.py build --long --only rolling": "membership-rolling",
-                  "tests/integration/cluster/resets.py build": "resets",
+                  "tests/integration/cluster/membership.py build-test --long --only rolling": "membership-rolling",
+                  "tests/integration/cluster/resets.py build-test": "resets",
                   "holdfast-bench rush --state .demo/demo.json --people 1000000 --units 10000 --within 10s --kill-leader": "rush",
                   "holdfast-bench failover --state .demo/demo.json --cycles 30": "bench-everything, by p6"}
 # {part: {a command of the page: its short form}}
@@ -44,12 +44,12 @@ RUNS = {
                     "tests/bench/waiting.py --build BUILD --than BUILD --short --out EMPTY/waiting.json"},
     "database": {"tests/bench/backup_cycle.py build-demo": "tests/bench/backup_cycle.py BUILD --short --rate 1000",
                  "tests/bench/old_orders.py build-demo --reads 5000": "tests/bench/old_orders.py BUILD --orders 6400 --reads 50",
-                 "tests/bench/moving_shard.py build --orders 300000": "tests/bench/moving_shard.py BUILD --orders 100",
+                 "tests/bench/moving_shard.py build-demo --orders 300000": "tests/bench/moving_shard.py BUILD --orders 100",
                  "tests/bench/steps.py build-demo": "tests/bench/steps.py BUILD --count 10 --rounds 1",
                  "tests/bench/relay_bench.py build-demo": "tests/bench/relay_bench.py BUILD --events 500",
                  "build-demo/tests/bench/persister_bench --orders 500000": "BUILD/tests/bench/persister_bench --orders 1000"},
     "programs": {"build-demo/tests/bench/engine_bench": "BUILD/tests/bench/engine_bench --orders 1000 --users 1000 --rounds 1",
-                 "build/tests/bench/token_bench": "BUILD/tests/bench/token_bench",
+                 "build-demo/tests/bench/token_bench": "BUILD/tests/bench/token_bench",
                  "build-demo/tests/bench/checkpoint_bench --directory EMPTY --records 10000000 --dirty 1000000":
                      "BUILD/tests/bench/checkpoint_bench --directory EMPTY --records 10000 --dirty 1000 --seconds 1",
                  "build-demo/tests/bench/log_bench -d EMPTY -s 16384 -w 8 -t 8":

@@ -237,8 +237,8 @@ ORDERS = {
           with `REFUND_TOO_LARGE`.
         - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
           `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
-        - In format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote units
-          off, as a full refund at the payment platform does. The named units go back on sale, each at most once, and
+        - Since format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote
+          units off, as a full refund at the payment platform does. The named units go back on sale, each at most once, and
           `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
           The events show three steps without money: all these units count as sold again, the named ones are restocked, and the
           others are written off again. The last event is a further `order.refunded`, whose `refunded_now` is 0.
