@@ -163,6 +163,34 @@ describe("a debt", { concurrency: true }, () => {
         assert.deepEqual([await listed(paid), paid.payment.balance], [0, 0])
     })
 
+    test("that was waived after a call-off hides no won dispute, even if it included older debts or was then paid", async () => {
+        const off = await shop.createSale()
+        const purchases = await Promise.all([buyAndUndo("cancelRefund", 3000, off), buy(off)]), [older, repaid] = purchases
+        for (const { payment } of purchases) payment.dispute(2000)
+        await shop.idle()
+        await callOff(off, purchases)
+        for (const { order } of purchases) await support.act(order, "waive")
+        await shop.idle()
+        await recordRefund(shop, repaid.order, { amount: 10_000, reason: "manual" })
+        await shop.idle()
+        for (const { payment } of purchases) payment.closeDispute(payment.disputes[0]!, "won")
+        assert.equal(await listed(older), 2000)
+        assert.ok(alertsOf(shop, repaid).some(text => /you still have.*Amount: €20.00/s.test(text)))
+    })
+
+    test("from a call-off's cancelled refund is not paid because a lost dispute is won after all", async () => {
+        const off = await shop.createSale(), paid = await buy(off)
+        const dispute = paid.payment.dispute(2000)
+        paid.payment.closeDispute(dispute, "lost")
+        dispute.is_charge_refundable = true
+        await shop.idle()
+        await callOff(off, [paid])
+        paid.payment.cancelRefund(paid.payment.refunds[0]!)
+        await shop.idle()
+        paid.payment.closeDispute(paid.payment.disputes[0]!, "won")
+        assert.deepEqual([await listed(paid), paid.payment.balance], [12_000, 12_000])
+    })
+
     for (const ending of ["recorded", "waived"]) {
         test(`that was waived after a call-off stays waived, and a won dispute is listed until it is ${ending}`, async () => {
             const off = await shop.createSale(), paid = await buy(off)

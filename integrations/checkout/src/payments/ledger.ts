@@ -18,6 +18,8 @@ export interface Entry {
     time: number
     /** It is for returned units or a cheaper exchange, so recording it repeats no earlier refund. */
     isForGoods?: boolean
+    /** What the staff page showed. A waiver also ends the debts beyond the rest of the payment. */
+    listed?: number
 }
 
 type TimedAmount = Pick<Entry, "amount" | "time">
@@ -132,13 +134,13 @@ export class Ledger {
 
     /** Lists a debt for the staff that holdfast does not have. */
     addDropped(amount: number): void {
-        this.add({ id: `promised ${this.rows.length}`, state: "recorded", amount })
-        this.drop(amount)
+        this.rows.push({ id: `promised ${this.rows.length}`, state: "recorded", amount, owed: 0 })
+        this.add({ id: `dropped ${this.rows.length}`, state: "dropped", amount })
     }
 
-    waivedAfter(id: string | null): number {
+    rowsFrom(id: string | null): Row[] {
         const position = this.rows.findIndex(row => row.id === id)
-        return position < 0 ? 0 : sum(this.rows.slice(position).filter(row => row.state === "waived"))
+        return position < 0 ? [] : this.rows.slice(position)
     }
 
     /** The service refunds all that is due, so its refund is for the row that it names and for all before that. */

@@ -87,15 +87,15 @@ export function parseRefund(refund: Stripe.Refund, unmarkedUntil: Date | null): 
 }
 
 /** What staff have settled is noted on the PaymentIntent, where a restore of the database cannot lose it. */
-export function settlementMetadata(id: string, state: "settled" | "waived", amount: number): Stripe.MetadataParam {
-    return { [SETTLEMENT + id]: `${state} ${amount} ${Date.now()}` }
+export function settlementMetadata(id: string, state: "settled" | "waived", amount: number, listed: number): Stripe.MetadataParam {
+    return { [SETTLEMENT + id]: `${state} ${amount} ${Date.now()} ${listed}` }
 }
 
 export function parseSettlements(metadata: Stripe.Metadata = {}): Entry[] {
     return Object.entries(metadata).flatMap(([id, text]) => {
-        const [, state, amount, time] = /^(settled|waived) (\d{1,15}) (\d+)$/.exec(text) ?? []
+        const [, state, amount, time, listed] = /^(settled|waived) (\d{1,15}) (\d+) (\d{1,15})$/.exec(text) ?? []
         if (!id.startsWith(SETTLEMENT) || !state) return []
-        return { id, state: state as Entry["state"], amount: Number(amount), time: Number(time) }
+        return { id, state: state as Entry["state"], amount: Number(amount), time: Number(time), listed: Number(listed) }
     })
 }
 

@@ -174,7 +174,9 @@ export class Refunds {
             return { id, state: isManual ? "manual" : "recorded", amount, time: Date.parse(refunded_at), isForGoods }
         })
         const calledOff = entries[byShop.findIndex(({ reason }) => reason === CALL_OFF_REASON)]
-        if (calledOff && !this.row.call_off_entry) await updateSession(this.db, this.row, { call_off_entry: calledOff.id })
+        if (calledOff && this.ledger.rowsFrom(this.row.call_off_entry).length === 0) {
+            await updateSession(this.db, this.row, { call_off_entry: calledOff.id })
+        }
         if (await this.countManual(entries.filter(entry => entry.state === "manual")) > 0) {
             await this.report()
             return this.executeRecorded(await this.service.order(order.order_id))
@@ -207,13 +209,20 @@ export class Refunds {
         return added
     }
 
-    /** A call-off could not refund what a dispute had taken at the time. Repeating it would also pay what staff have waived. */
+    /**
+     * A call-off could not refund what a dispute had taken at the time. Repeating it refunds the whole rest, so the amount is
+     * only listed if staff have since waived a part of that rest, or are still to decide about one.
+     */
     private async completeCallOff({ sale_id, order_id }: Schemas["Order"]): Promise<void> {
-        const waived = this.ledger.waivedAfter(this.row.call_off_entry)
-        const due = keptAfterDispute(this.money, this.ledger) - waived
-        if (due <= 0) return
-        if (waived > 0) this.ledger.addDropped(due)
-        else if (await findCallOff(this.db, sale_id)) await requestUndo(this.service, this.db, sale_id, order_id)
+        const kept = keptAfterDispute(this.money, this.ledger)
+        if (kept <= 0) return
+        const since = this.ledger.rowsFrom(this.row.call_off_entry)
+        const waived = this.settlements.filter(({ id, state }) => state === "waived" && since.some(row => row.id === id))
+            .reduce((total, { listed = 0 }) => total + listed, 0)
+        if (waived === 0 && !since.some(row => row.owed > 0 && row.state !== "recorded")) {
+            if (await findCallOff(this.db, sale_id)) await requestUndo(this.service, this.db, sale_id, order_id)
+        } else if (kept > waived) this.ledger.addDropped(kept - waived)
+        else if (kept < waived) await this.alert({ problem: "retained", amount: kept })
     }
 
     /** Where holdfast and the ledger differ, the service pays the smaller debt and leaves the difference to the staff. */

@@ -71,7 +71,7 @@ export async function settleDebt({ service, staff, field }: Visit, { paid_with, 
         if (!payment || !canBeSettled(payment) || how === "waived" && !payment.accepted) {
             throw new Refusal("The debt has changed or was already settled. Check the order again.", 409)
         }
-        const metadata = settlementMetadata(payment.version, how, how === "waived" ? payment.debts : payment.owed)
+        const metadata = settlementMetadata(payment.version, how, how === "waived" ? payment.debts : payment.owed, payment.owed)
         await service.stripe.paymentIntents.update(payment.payment_intent, { metadata }).catch((error: unknown) => {
             if (!(error instanceof Stripe.errors.StripeError)) throw error
             throw new Refusal("Stripe has not confirmed the note on the payment. Submit the form again.", 503)
