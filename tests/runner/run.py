@@ -32,7 +32,7 @@ PERTURB_PATTERN = "165"
 # Hundreds of processes import these modules, and many of them write no bytecode.
 SHARED_PYTHON = ("tools/local", "tools/chaos", "tests/support")
 # Meson starts each test in a session of its own.
-IN_BACKGROUND = (f"--wrapper={shlex.quote(LOW_PRIORITY)}", "--timeout-multiplier=40")
+IN_BACKGROUND = (f"--wrapper={shlex.quote(LOW_PRIORITY)}", "--timeout-multiplier=20")
 
 
 def targets_of(build: Build) -> list[str]:
@@ -146,10 +146,12 @@ class Runner:
                 prepared = {name: pool.submit(self.prepare, self.background, name, stage) for name, stage in later}
                 untimed = [pool.submit(self.test_in_background, name, stage, run, prepared[name])
                            for name, stage in later for run in stage.runs if run.untimed]
-                if is_prepared:
-                    self.test_in_foreground(first_name, first, list(first.runs))
-                for name, stage in later:
-                    if prepared[name].result():
+                for name, stage in chosen.items():
+                    if stage.alone:
+                        concurrent.futures.wait([*prepared.values(), *untimed])
+                    if name == first_name and is_prepared:
+                        self.test_in_foreground(name, stage, list(stage.runs))
+                    elif name != first_name and prepared[name].result():
                         self.test_in_foreground(name, stage, [run for run in stage.runs if not run.untimed])
                 if not all(test.done() for test in untimed):
                     print("\nwaiting for the tests in the background")

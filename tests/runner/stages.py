@@ -54,6 +54,7 @@ class Stage:
     further_builds: tuple[Build, ...] = ()
     prepare: tuple[tuple[str, ...], ...] = ()
     node: Node | None = None
+    alone: bool = False  # Its load needs the whole machine, so it waits for the background.
 
 
 # With the prefix and the linker of a package, because one test packs this build.
@@ -100,7 +101,7 @@ STAGES = {
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "integrations": Stage(GCC, (), prepare=WORKSPACE,
                           node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),
-    "drop": Stage(GCC, (Run(("drop",)),), prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1)),
+    "drop": Stage(GCC, (Run(("drop",)),), prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1), alone=True),
     "vendure": Stage(GCC, (), prepare=(*WORKSPACE, ("integrations/install", "vendure")),
                      node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
     "browser": Stage(GCC, (Run(("browser",)),), prepare=(("tests/support/earlier_build.py", GCC.folder, "230a38fc"),)),
@@ -109,7 +110,7 @@ STAGES = {
     "package": Stage(GCC, (Run(("package",)),)),
     "containers": Stage(GCC, (Run(("containers",)),),
                         prepare=(("tests/support/container/images.py", GCC.folder),)),
-    "bench": Stage(GCC, (Run(("bench",)),)),
+    "bench": Stage(GCC, (Run(("bench",)),), alone=True),
     "valgrind": Stage(GCC, (Run(("valgrind",)),)),
     "threads": Stage(TSAN, (Run(("threads",), options=("--setup", "tsan")),)),
     "fuzz": Stage(FUZZ, (Run(("fuzz-smoke",)),)),

@@ -6,8 +6,8 @@ import subprocess
 import sys
 
 program, top, *write = sys.argv[1:]
-files = [str(path) for path in sorted(pathlib.Path(top).rglob("*.[ch]"))
-         if not path.relative_to(top).parts[0].startswith(("build", ".")) and "node_modules" not in path.parts]
+files = [str(path) for folder in sorted(pathlib.Path(top).iterdir()) if not folder.name.startswith(("build", "."))
+         for path in sorted(folder.rglob("*.[ch]")) if "node_modules" not in path.parts]
 assert files, top
 how = ["-i"] if write == ["--write"] else ["--dry-run", "--Werror"]
 sys.exit(subprocess.run([program, "--style=file", *how, *files]).returncode != 0)

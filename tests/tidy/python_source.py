@@ -21,7 +21,7 @@ def python_files(top: pathlib.Path) -> list[str]:
     """Every module and script below TOP; build directories, npm's and hidden ones are none of its business."""
     found = []
     for folder, folders, names in os.walk(top):
-        folders[:] = sorted(f for f in folders if not f.startswith((".", "__pycache__", "node_modules")) and
+        folders[:] = sorted(f for f in folders if not f.startswith((".", "__pycache__", "node_modules", "build-")) and
                             not (pathlib.Path(folder) / f / "meson-private").exists())
         for path in (pathlib.Path(folder) / name for name in sorted(names)):
             if path.is_file() and not path.is_symlink() and (path.suffix == ".py" or is_script(path)):
