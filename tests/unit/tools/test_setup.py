@@ -17,18 +17,26 @@ sys.path.insert(0, str(ROOT / "tests/runner"))
 from stages import STAGES  # noqa: E402
 
 # All packages are installed, except libllhttp-dev and those in ABSENT. apt knows packages only after an update.
+# With LISTS, it knows its sources' releases from the start, among them a vendor's. sudo resets PATH, and npm is in the home.
 STAND_INS = {
     "dpkg-query": """format=$3; shift 3
                      for name; do
                          case " libllhttp-dev $ABSENT " in *" $name "*) grep -qsw -- "$name" calls || continue ;; esac
                          case $format in *Version*) echo 0.22.1 ;; *) printf ' %s=installed' "$name" ;; esac
                      done""",
-    "apt-get": """[ "$1" != indextargets ] || exec echo mirror bookworm
+    "apt-get": """case $LISTS:$* in
+                      :indextargets*--no-release-info* | yes:indextargets*Origin*) exec echo mirror bookworm ;;
+                      yes:indextargets*) exec printf '%s bookworm\\n' vendor mirror ;;
+                      *--simulate*gcc-aarch64-linux-gnu*) exec echo 'Remv gcc-multilib [4:12.2.0-3]' ;;
+                      *:indextargets* | *--simulate*) exit ;;
+                  esac
                   echo "$@" >>calls; [ "$1" != update ] || touch lists""",
     "apt-cache": "[ -e lists ]",
-    "npm": 'echo npm "$@" >>calls',
+    "home/npm": 'echo npm "$@" >>calls',
+    "npm": "exit 1",
+    "id": "echo 1000",
     "stat": "echo drwxr-xr-x",
-    "sudo": 'exec "$@"',
+    "sudo": 'PATH=${PATH#*:}; exec "$@"',
 }
 LLHTTP = "usr/share/llhttp/llhttp.c"
 
@@ -41,13 +49,14 @@ class Outcome:
 
 
 def setup(*names: str, release: str = "bookworm", absent: str = "", files: tuple[str, ...] = (LLHTTP,), axe: str = "",
-          answer: str = "y", status: int = 0) -> Outcome:
+          answer: str = "y", status: int = 0, lists: bool = False, processor: str = "x86_64") -> Outcome:
     """Runs a copy of the script at a terminal. Its paths lead into a temporary folder that has these files."""
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         text = re.sub(r"(?<=[ =\"])/(?=(etc|lib|usr)/)", f"{folder}/", (ROOT / "tools/setup").read_text(encoding="utf-8"))
         (folder / "etc/apt/sources.list.d").mkdir(parents=True)
         (folder / "etc/os-release").write_text(f"VERSION_CODENAME={release}\n", encoding="utf-8")
+        (folder / "home").mkdir()
         for file in files:
             (folder / file).parent.mkdir(parents=True)
             (folder / file).touch()
@@ -57,7 +66,8 @@ def setup(*names: str, release: str = "bookworm", absent: str = "", files: tuple
         keyboard, terminal = os.openpty()
         os.write(keyboard, f"{answer}\n".encode())
         done = subprocess.run([folder / "setup", *names], cwd=folder, stdin=terminal, timeout=60, capture_output=True, text=True,
-                              env={**os.environ, "PATH": f"{folder}:{os.environ['PATH']}", "ABSENT": absent, "AXE_JS": axe})
+                              env={**os.environ, "PATH": f"{folder}/home:{folder}:{os.environ['PATH']}", "ABSENT": absent,
+                                   "AXE_JS": axe, "LISTS": "yes" if lists else "", "HOSTTYPE": processor})
         os.close(keyboard)
         os.close(terminal)
         assert done.returncode == status, done
@@ -72,6 +82,21 @@ class Setup(unittest.TestCase):
             update, install = setup("--yes", release=release, files=(), answer="n").calls
             self.assertTrue(update.startswith("update"), update)
             self.assertEqual(install.split()[-1], package)
+
+    def test_backports_come_from_the_mirror_of_debian(self) -> None:
+        for lists in False, True:
+            self.assertIn("added mirror bookworm-backports", setup(absent="libraft-dev", lists=lists).said)
+
+    def test_a_removal_is_named_and_confirmed(self) -> None:
+        absent = "gcc-aarch64-linux-gnu postgresql-common"
+        declined = setup("arm64", absent=absent, answer="y\nn", status=1)
+        self.assertEqual((declined.calls, declined.created), (["update -q"], []))
+        for accepted in setup("arm64", absent=absent, answer="y\ny"), setup("arm64", "--yes", absent=absent, answer="n"):
+            self.assertRegex(accepted.said, "to remove.* gcc-multilib\n")
+            self.assertRegex(accepted.calls[-1], "^install .* gcc-aarch64-linux-gnu$")
+
+    def test_an_arm64_machine_needs_no_cross_compiler(self) -> None:
+        self.assertEqual(setup("arm64", absent="gcc-aarch64-linux-gnu", processor="aarch64").calls, [])
 
     def test_nothing_is_missing(self) -> None:
         self.assertEqual(setup(), Outcome([], "", []))
