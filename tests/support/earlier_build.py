@@ -8,6 +8,7 @@ A commit that is not in this clone is left out; the tests that need it then repo
 import fcntl
 import os
 import pathlib
+import platform
 import shutil
 import subprocess
 import sys
@@ -15,6 +16,8 @@ import sys
 SKIPPED = 77
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ["server/holdfastd", "gateway/holdfast-gateway", "tools/ctl/holdfastctl"]
+# Releases before 0.5.0 compile with a warning on arm64.
+OPTIONS = ["-Doptimization=1", "-Ddebug=false", *(["-Dwerror=false"] if platform.machine() == "aarch64" else [])]
 
 
 def is_known(commit: str) -> bool:
@@ -44,7 +47,7 @@ def make_build(commit: str, folder: pathlib.Path) -> None:
     archive = subprocess.run(["git", "-C", SOURCE, "archive", commit], stdout=subprocess.PIPE, check=True)
     subprocess.run(["tar", "-x", "-C", folder / "source"], input=archive.stdout, check=True)
     compiler = "ccache cc" if shutil.which("ccache") else "cc"
-    subprocess.run(["meson", "setup", folder / "build", folder / "source", "-Doptimization=1", "-Ddebug=false"], check=True,
+    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS], check=True,
                    stdout=subprocess.DEVNULL, env={"CC": compiler, "CCACHE_NOHASHDIR": "1", **os.environ})
     subprocess.run(["ninja", "-C", folder / "build", *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
     (folder / "done").touch()
