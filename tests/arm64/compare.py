@@ -4,6 +4,7 @@
 Usage: compare.py NATIVE_BUILD EMULATED_BUILD DATA_FORMAT [Compare.test_NAME]
 EMULATED_BUILD is the folder of emulate.py, such as build-arm64/emulated.
 """
+import os
 import pathlib
 import re
 import subprocess
@@ -51,9 +52,18 @@ def exchange_data(writer: pathlib.Path, reader: pathlib.Path) -> None:
 
 class Compare(unittest.TestCase):
     def test_digests(self) -> None:
-        for command in SEEDED_RUNS:
+        native = {command: digest_of(NATIVE, command) for command in SEEDED_RUNS}
+        self.assertEqual(len(set(native.values())), len(native), "the digests do not depend on the run")
+        for command, digest in native.items():
             with self.subTest(command):
-                self.assertEqual(digest_of(ARM64, command), digest_of(NATIVE, command))
+                self.assertEqual(digest_of(ARM64, command), digest)
+
+    def test_crc(self) -> None:
+        """The unit test would also pass with the portable code. qemu logs the name of each function that it translates."""
+        with tempfile.NamedTemporaryFile() as log:
+            subprocess.run([ARM64 / "tests/unit/base/test_base_base"], check=True,
+                           env={**os.environ, "QEMU_LOG": "in_asm", "QEMU_LOG_FILENAME": log.name})
+            self.assertTrue(b"IN: crc32c_armv8" in log.read(), "the CRC instructions were not used")
 
     def test_data_from_arm64(self) -> None:
         exchange_data(writer=ARM64, reader=NATIVE)
