@@ -1,4 +1,5 @@
-# Runs .ci/run on Debian 13. This file passes actionlint, but has not run on GitHub.
+# Runs .ci/run on Debian 12, whose linters define what the stage lint accepts.
+# This file passes actionlint, but has not run on GitHub.
 name: CI
 
 on:
@@ -18,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     container:
-      image: debian:13
+      image: debian:12
       # The tests use namespaces, control groups, loop devices and io_uring. They mount overlays from /tmp, which
       # therefore cannot be on the container's own overlay.
       options: --privileged --init --shm-size 4g --volume /tmp
@@ -35,14 +36,17 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases.
           persist-credentials: false
-      - uses: actions/cache@v4
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 20 # The oldest that integrations/ supports. Debian 12 has 18.
+      - uses: actions/cache@v5
         with:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
       - run: .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: test-logs
           path: build-*/meson-logs/*.txt
