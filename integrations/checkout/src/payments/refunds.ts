@@ -173,7 +173,7 @@ export class Refunds {
             const isForGoods = lines.length > 0 || reason === "exchange"
             return { id, state: isManual ? "manual" : "recorded", amount, time: Date.parse(refunded_at), isForGoods }
         })
-        const calledOff = entries[byShop.findIndex(({ reason }) => reason === CALL_OFF_REASON)]
+        const calledOff = entries[byShop.findIndex(({ reason, amount }) => reason === CALL_OFF_REASON && amount > 0)]
         if (calledOff && this.ledger.rowsFrom(this.row.call_off_entry).length === 0) {
             await updateSession(this.db, this.row, { call_off_entry: calledOff.id })
         }
@@ -215,22 +215,23 @@ export class Refunds {
      */
     private async completeCallOff({ sale_id, order_id }: Schemas["Order"]): Promise<void> {
         const kept = keptAfterDispute(this.money, this.ledger)
-        if (kept <= 0) return
+        if (kept <= 0 || !await findCallOff(this.db, sale_id)) return
         const since = this.ledger.rowsFrom(this.row.call_off_entry)
         const waived = this.settlements.filter(({ id, state }) => state === "waived" && since.some(row => row.id === id))
             .reduce((total, { listed = 0 }) => total + listed, 0)
         if (waived === 0 && !since.some(row => row.owed > 0 && row.state !== "recorded")) {
-            if (await findCallOff(this.db, sale_id)) await requestUndo(this.service, this.db, sale_id, order_id)
-        } else if (kept > waived) this.ledger.addDropped(kept - waived)
-        else if (kept < waived) await this.alert({ problem: "retained", amount: kept })
+            return requestUndo(this.service, this.db, sale_id, order_id)
+        }
+        await this.alert({ problem: "retained", amount: Math.min(kept, waived) })
+        if (kept <= waived) return
+        await this.holdForCheck(`row ${this.ledger.rows.length}`)
+        this.ledger.addDropped(kept - waived)
     }
 
     /** Where holdfast and the ledger differ, the service pays the smaller debt and leaves the difference to the staff. */
     private async agreeWithHoldfast(refunded: number, occasion: string): Promise<void> {
         const { stale, dropped } = compareDebts(this.money, this.ledger, refunded)
-        if (stale > 0 || dropped > 0) {
-            await this.hold([...holdsAtStripe(this.money), { cause: `${TO_CHECK} ${occasion}`, reason: TO_CHECK }])
-        }
+        if (stale > 0 || dropped > 0) await this.holdForCheck(occasion)
         if (dropped > 0) this.ledger.drop(dropped)
         if (stale > 0) {
             await this.alert({ problem: "stale", amount: stale, occasion })
@@ -281,6 +282,10 @@ export class Refunds {
         await this.db.query("UPDATE checkout.sessions SET owed = $2, delayed = $3, obstacle = $4 WHERE id = $1",
             [this.row.id, debt.owed, debt.delayed, debt.obstacle])
         this.stored.debt = debt
+    }
+
+    private holdForCheck(occasion: string): Promise<void> {
+        return this.hold([...holdsAtStripe(this.money), { cause: `${TO_CHECK} ${occasion}`, reason: TO_CHECK }])
     }
 
     private async hold(present: Hold[]): Promise<void> {
