@@ -219,4 +219,8 @@ class Directory:
 
 
 def clean_environment() -> dict[str, str]:
-    return {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
+    # The shell's proxy cannot reach loopback, and would be sent keys and events. It stays in use for other hosts.
+    others = environment.get("no_proxy", environment.get("NO_PROXY", ""))
+    environment["no_proxy"] = others if others == "*" else ",".join(filter(None, ("127.0.0.1,localhost", others)))
+    return environment

@@ -85,14 +85,9 @@ def start(demo: "Demo") -> None:
     """Returns when the shop listens at HOLDFAST_SHOP_URL. It may call the cluster as it starts. A shop that was given by its
     URL is not contacted: it may need the demo's env file before it can start."""
     if has_process(demo):
-        # A proxy that this shell names could not reach this cluster, and would be sent its keys. It stays in use for what is
-        # outside.
-        environment = demo.environment()
-        others = environment.get("no_proxy", environment.get("NO_PROXY", ""))
-        environment["no_proxy"] = others if others == "*" else ",".join(filter(None, ("127.0.0.1,localhost", others)))
         release_ports()  # it may be a program that does not ask for SO_REUSEADDR
         if not demo.is_up("shop"):
-            demo.start("shop", command(demo.state["shop"]), environment)
+            demo.start("shop", command(demo.state["shop"]), demo.environment())
         while not listens(demo.port("shop-server")):
             demo.pause("shop", "did not start listening in time")
     if "shop" in demo.state:

@@ -5,12 +5,14 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { test } from "node:test"
 import { fileURLToPath } from "node:url"
+import { reservePort } from "../support/ports.js"
 
 const MAIN = fileURLToPath(new URL("main.js", import.meta.url))
 const SCRIPT = fileURLToPath(new URL("../../../../demo", import.meta.url))
 
-test("--once goes through the whole story", () => {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, "--once"], { encoding: "utf8" })
+test("--once goes through the whole story, even if the shell names a proxy", async () => {
+    const env = { ...process.env, http_proxy: `http://127.0.0.1:${await reservePort()}`, no_proxy: "", NO_PROXY: "" }
+    const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, "--once"], { encoding: "utf8", env })
     assert.equal(status, 0, stdout + stderr)
     assert.match(stdout, /every step worked/)
 })
