@@ -5,6 +5,7 @@ build=${top:?}/build-demo
 ctl=$build/tools/ctl/holdfastctl
 child=
 ticker=
+log=
 terminal=false
 [ -t 2 ] && terminal=true
 
@@ -20,6 +21,7 @@ stop_ticker() {
 stop_step() {
     stop_ticker
     [ -z "$child" ] || { kill "$child" 2>/dev/null && wait "$child" 2>/dev/null; } || true
+    rm -f "$log"
 }
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
@@ -49,7 +51,7 @@ progress() {
 
 # step TEXT COMMAND...: runs quietly, says how long it took, shows the end of its output if it fails.
 step() {
-    local text=$1 begun=$SECONDS log failed=false
+    local text=$1 begun=$SECONDS failed=false
     shift
     log=$(mktemp)
     printf '%s ... ' "$text" >&2
@@ -68,14 +70,25 @@ step() {
     fi
 }
 
-# What a newer compiler warns of is for those who change the code (tools/test), not for who tries it.
-configure() { [ -e "$build/build.ninja" ] || meson setup "$build" "$top" --buildtype=release -Dwerror=false; }
-compile() { ninja -C "$build" server/holdfastd gateway/holdfast-gateway relay/holdfast-relay tools/ctl/holdfastctl tools/bench/holdfast-bench \
-    tests/faults/libfaultio.so tests/faults/libfaultclock.so; } # the last two: for tools/chaos
+# Two demos must not install or build at the same time. A file system without locks is no reason to fail.
+lock_build() {
+    exec 9<"$top"
+    flock --nonblock 9 || step 'waiting for the build of another demo' flock 9 || true
+}
+
+unlock_build() {
+    flock --unlock 9 || true
+    exec 9<&-
+}
 
 build_programs() {
-    step 'configuring' configure
+    if [ ! -e "$build/build.ninja" ]; then
+        rm -rf "$build/meson-private" # Meson would take an interrupted configuration for a finished one.
+        # What a newer compiler warns of is for those who change the code (tools/test), not for who tries it.
+        step 'configuring' meson setup "$build" "$top" --buildtype=release -Dwerror=false
+    fi
     local first=
     [ -e "$ctl" ] || first=' (the first build takes one or two minutes on two cores)'
-    step "building$first" compile
+    step "building$first" ninja -C "$build" server/holdfastd gateway/holdfast-gateway relay/holdfast-relay tools/ctl/holdfastctl \
+        tools/bench/holdfast-bench tests/faults/libfaultio.so tests/faults/libfaultclock.so # the last two: for tools/chaos
 }
