@@ -1,21 +1,22 @@
 // The page on which the visitor sends a crowd to a drop, and watches its units and its people.
 import type { Schemas } from "@holdfast/client"
 import { ALLOCATIONS } from "../../src/owner/definition.js"
-import { sizeOf, statusOf } from "../../src/owner/drops.js"
+import { sizeOf } from "../../src/owner/drops.js"
 import { isForMembers } from "../../src/sales.js"
 import { html, type Html } from "../../src/web/html.js"
 import { type Crowd, crowdSizeFor, type Status } from "./crowd.js"
 import type { Demo } from "./demo.js"
 import type { Page } from "./layout.js"
-import { awaitedIn } from "./owner.js"
+import { awaitedIn, statusIn } from "./owner.js"
 
 const LABELS: Record<Status, string> =
     { paid: "paid", paying: "paying", waiting: "waiting", missed: "got nothing", coming: "on their way" }
 
-async function nextStep({ shop }: Demo, sale: Schemas["Sale"], crowd: Crowd): Promise<Html> {
+async function nextStep({ shop }: Demo, sale: Schemas["Sale"], status: string, crowd: Crowd): Promise<Html> {
     const button = (action: string, label: string) =>
         html`<form method="post" action="/demo/drops/${sale.id}/${action}"><button>${label}</button></form>`
     const toOwner = (label: string) => html`<a class="button" href="/demo/staff/drops/${sale.id}">${label}</a>`
+    if (status === "called off") return html`<p>The drop was called off. Buyers get refunds.</p>${toOwner("See the figures")}`
     if (sale.phase === "closed") return html`<p>The drop has ended.</p>${toOwner("See the figures")}`
     if (sale.draft) return html`<p>Buyers cannot see a draft.</p>${toOwner("Publish it first")}`
     if (sale.phase === "paused") return html`<p>Nobody can order while the drop is paused.</p>${toOwner("Resume it")}`
@@ -48,11 +49,11 @@ ${crowd.problem && html`<p role="alert">Buyers gave up after an error. Check the
 }
 
 export async function crowdPage(demo: Demo, sale: Schemas["Sale"]): Promise<Page> {
-    const crowd = demo.crowdOf(sale.id)
+    const crowd = demo.crowdOf(sale.id), status = await statusIn(demo, sale)
     return {
         title: sale.title,
-        body: html`<p class="lead" id="status" data-live>${ALLOCATIONS[sale.allocation].label} · ${statusOf(sale, false)}</p>
-<div class="next" id="next" data-live aria-live="polite">${await nextStep(demo, sale, crowd)}</div>
+        body: html`<p class="lead" id="status" data-live>${ALLOCATIONS[sale.allocation].label} · ${status}</p>
+<div class="next" id="next" data-live aria-live="polite">${await nextStep(demo, sale, status, crowd)}</div>
 <div class="columns" id="figures" data-live><section><h2>The crowd</h2>${peopleOf(crowd)}</section>
 <section><h2>Units in holdfast</h2>${sale.offers.map(unitsOf)}</section></div>
 <h2>Watch in another tab</h2><p class="actions"><a href="/s/${sale.id}" target="_blank">Sale page</a>

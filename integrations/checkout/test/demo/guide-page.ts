@@ -1,9 +1,9 @@
 // The demo's first page: the steps of the tour, of which the next one stands out.
 import type { Schemas } from "@holdfast/client"
-import { statusOf } from "../../src/owner/drops.js"
 import { html, type Html } from "../../src/web/html.js"
 import type { Demo } from "./demo.js"
 import type { Page } from "./layout.js"
+import { statusIn } from "./owner.js"
 
 interface Step {
     heading: string
@@ -16,10 +16,11 @@ interface Step {
 function stepsOf({ firstDrop, mailbox, crowds }: Demo, drops: Schemas["Sale"][]): Step[] {
     const receipts = mailbox.mailsIn("You").filter(mail => mail.kind === "receipt")
     const newest = drops.find(drop => drop.phase !== "closed")?.id ?? firstDrop
+    const onSale = drops.findLast(drop => drop.phase === "open" && !drop.sold_out)?.id
     return [{
         heading: "Buy a sweater",
-        text: "Sign in with any address, and pay without a card.",
-        links: html`<a class="button" href="/s/${firstDrop}">Go to the drop</a>`,
+        text: onSale ? "Sign in with any address, and pay without a card." : "Nothing is on sale now. Start a drop in step 3.",
+        links: html`<a class="button" href="/s/${onSale ?? firstDrop}">Go to the drop</a>`,
         isDone: receipts.length > 0,
     }, {
         heading: "Read your receipt",
@@ -49,6 +50,7 @@ export async function guidePage(demo: Demo): Promise<Page> {
     const steps = stepsOf(demo, drops), next = steps.find(step => !step.isDone)
     const items = steps.map(step => html`<li class="${step.isDone && "done"}" aria-current="${step === next ? "step" : "false"}">
 <h2>${step.heading}</h2><p>${step.text}</p>${step.links}</li>`)
+    const rows = await Promise.all(drops.map(async drop => row(`/demo/drops/${drop.id}`, drop.title, await statusIn(demo, drop))))
     return {
         title: "Try a whole shop",
         body: html`<p class="lead">Three holdfast nodes, PostgreSQL and the checkout service are running on this machine.
@@ -59,7 +61,7 @@ Stripe and the mail server are stand-ins, so no money moves and no mail is sent.
 ${row("/demo/staff/drops", "Owner's page", "Drops and revenue")}
 ${row("/demo/staff", "Staff page", "Find, refund and ship orders")}
 ${row("/dashboard", "Operator's dashboard", "Nodes and load")}</ul>
-<h2>Drops</h2><ul class="rows">${drops.map(drop => row(`/demo/drops/${drop.id}`, drop.title, statusOf(drop, false)))}</ul>
+<h2>Drops</h2><ul class="rows">${rows}</ul>
 </div></div>
 <p class="lead">Ctrl-C in the terminal stops the demo and removes its data. To open a real shop, follow
 <code>docs/guides/first-drop.md</code>.</p>`,

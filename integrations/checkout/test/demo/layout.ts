@@ -16,20 +16,22 @@ export interface Page {
 }
 
 /** The next step, where a page of the real shop cannot know it. */
-function hintFor({ method, path, query }: Request): Html | string | undefined {
+function hintFor({ method, path, query }: Request, page: string): Html | string | undefined {
     const drop = /^\/shop\/staff\/drops\/([\w-]+)$/.exec(path)?.[1]
-    if (drop) return html`Published? <a href="/demo/drops/${drop}">Send a crowd to this drop</a>`
+    if (drop && page.includes("value=\"publish\"")) return "Test orders are fine here. Press Publish below."
+    if (drop) return html`<a href="/demo/drops/${drop}">Send a crowd to this drop</a>`
     if (query.paying) return html`Next, <a href="/demo/mails">read your receipt</a>.`
     switch (`${method} ${path}`) {
         case "GET /shop/sign-in": return "Use any address, such as you@mail.example."
         case "POST /shop/sign-in": return html`<a href="/demo/mails">Open the demo's mailbox</a> to find the link.`
         case "GET /shop/staff": return `${OWNER} has all staff roles.`
-        case "GET /shop/staff/new-drop": return "Choose a title and a closing time, and save."
+        case "GET /shop/staff/new-drop": return "Enter a title, the units and a closing time."
     }
 }
 
-export function bar({ mailbox }: Demo, request: Request): Html {
-    const hint = hintFor(request), { unread } = mailbox
+/** `page` is the markup to which the bar is added. */
+export function bar({ mailbox }: Demo, request: Request, page = ""): Html {
+    const hint = hintFor(request, page), { unread } = mailbox
     return html`<aside id="demo-bar" lang="en" aria-label="Demo"><link rel="stylesheet" href="/demo/bar.css">
 <span id="demo-note" data-live="/demo/bar"><b>Demo:</b> nothing is real.</span>${hint && html`<span id="demo-hint">${hint}</span>`}
 <a href="/">Guide</a><a href="/demo/mails" id="demo-mails" data-live="/demo/bar">Mailbox${unread > 0

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto"
 import type { Schemas } from "@holdfast/client"
 import pg from "pg"
 import { changeMembers } from "../../src/members/lists.js"
+import { statusOf } from "../../src/owner/drops.js"
 import { type Shop, until } from "../support/index.js"
 import { StaffMember, type StaffPage } from "../support/staff.js"
 import type { Demo } from "./demo.js"
@@ -56,6 +57,12 @@ export async function publishDrop(owner: StaffMember, fields: Fields): Promise<s
 export async function addMembers(shop: Shop, sale: string, addresses: string[]): Promise<void> {
     const pool = new pg.Pool({ connectionString: shop.postgresUrl })
     await changeMembers(pool, sale, { mode: "add", addresses, version: "" }).finally(() => pool.end())
+}
+
+/** As the owner's page shows it. */
+export async function statusIn({ shop }: Demo, sale: Schemas["Sale"]): Promise<string> {
+    const query = "SELECT FROM checkout.call_offs WHERE sale_id = $1"
+    return statusOf(sale, sale.phase === "closed" && (await shop.query(query, sale.id)).length > 0)
 }
 
 /** What the buyers of a drop are waiting for, if anything. */

@@ -44,7 +44,8 @@ export async function passOn(demo: Demo, request: Request, response: Response): 
     delete headers.connection
     headers.location &&= headers.location.replace(demo.shop.stripe.url, demo.url)
     if (!headers["content-type"]?.startsWith("text/html")) return pipeline(answer, response.writeHead(statusCode, headers))
-    const page = (await text(answer)).replace(/(?<=<body[^>]*>)|(?=<(?:header|main|h1)\b)/, () => bar(demo, request).text)
+    const original = await text(answer)
+    const page = original.replace(/(?<=<body[^>]*>)|(?=<(?:header|main|h1)\b)/, () => bar(demo, request, original).text)
     delete headers["content-length"]
     delete headers.etag
     headers["cache-control"] = "no-store"

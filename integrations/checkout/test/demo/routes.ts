@@ -13,8 +13,13 @@ const BACK = html`<p><a href="/">Back to the guide</a></p>`
 
 /** The shop's cookies and forms work under one host name only. Other sites in the same browser must not use the demo. */
 function requireOwnOrigin({ url }: Demo): RequestHandler {
+    const { host, port } = new URL(url)
     return ({ headers, method, path }, response, next) => {
-        if (`http://${headers.host}` !== url) return response.redirect(303, url)
+        if (headers.host === `localhost:${port}`) return response.redirect(303, url)
+        if (headers.host !== host) {
+            return void response.status(421).type("text").send(`The demo works only at ${url}, so forward the same port:\n`
+                + `ssh -L ${port}:${host} HOST\nIf that port is in use, restart the demo. It chooses another one.\n`)
+        }
         if (method === "POST" && path.startsWith("/demo/") && (headers.origin ?? url) !== url) return void response.sendStatus(403)
         next()
     }

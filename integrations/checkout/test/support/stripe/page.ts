@@ -62,19 +62,18 @@ function form({ session, given, rates, currency }: Checkout): string {
         select("Method", "method", methods),
         given.custom_text ? `<p>${escape(given.custom_text.submit.message)}</p>` : "",
         "<button>Pay</button></form>",
-        session.cancel_url === null ? "" : `<p><a href="${escape(session.cancel_url)}">Back</a></p>`,
     ].join("\n")
 }
 
 export function render(checkout: Checkout, error = ""): string {
-    const { status } = checkout.session
+    const { status, cancel_url } = checkout.session
     return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><link rel="icon" href="data:,">
 <title>Stripe stand-in</title><style>${STYLE}</style>
 <main><div><h1>Stripe stand-in</h1><p>This is not Stripe. No money moves.</p>${summary(checkout)}</div>
 <div>${error && `<p role="alert">${escape(error)}</p>`}
 ${status === "open" ? form(checkout) : `<p role="status">This Checkout Session is ${status}.</p>`}
-</div></main></html>`
+${cancel_url === null ? "" : `<p><a href="${escape(cancel_url)}">Back</a></p>`}</div></main></html>`
 }
 
 const field = z.string().optional()

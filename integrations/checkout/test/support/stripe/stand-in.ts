@@ -117,7 +117,8 @@ export class StripeStandIn {
             const html = { "content-type": "text/html; charset=utf-8", "cache-control": "no-store" }
             if (request.method !== "POST") return void response.writeHead(200, html).end(render(checkout))
             try {
-                checkout.pay(choicesOf(body))
+                // A double click submits the form twice.
+                if (checkout.session.status !== "complete") checkout.pay(choicesOf(body))
                 return void response.writeHead(303, { location: checkout.successUrl }).end()
             } catch (error) {
                 return void response.writeHead(400, html).end(render(checkout, error instanceof Error ? error.message : ""))
