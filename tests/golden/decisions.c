@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
 #include "proto/command/batch.h"
@@ -99,6 +100,21 @@ static void replay_batch(struct replay *r, struct reader *in)
     r->format = engine_format(r->engine) > r->format ? engine_format(r->engine) : r->format;
 }
 
+static void ignore_block_cb(void *ctx, const struct engine_block *block)
+{
+    (void)ctx;
+    (void)block;
+}
+
+static void replay_hold(struct replay *r, struct reader *in)
+{
+    const uint8_t *cluster_id = reader_bytes(in, 16);
+    uint64_t tokens = reader_u64(in);
+    uint64_t generation = reader_u64(in);
+    CHECK(!in->failed);
+    engine_rebase(r->engine, cluster_id, tokens, generation, ignore_block_cb, NULL);
+}
+
 static void replay_entry(struct replay *r, struct reader *in)
 {
     switch (reader_u8(in)) {
@@ -109,6 +125,9 @@ static void replay_entry(struct replay *r, struct reader *in)
         return;
     case DECISIONS_BATCH:
         replay_batch(r, in);
+        return;
+    case DECISIONS_HOLD:
+        replay_hold(r, in);
         return;
     case DECISIONS_STATE:
         if (engine_digest(r->engine) != reader_u64(in)) {
@@ -132,7 +151,8 @@ static void check_coverage(const struct replay *r)
                   [3] = {COMMAND_ORDER_DESCRIBE, RESULT_PRICE_CHANGED},
                   [4] = {COMMAND_PAGE_SET, RESULT_PRICE_CHANGED},
                   [5] = {COMMAND_PAYMENT_PROGRESS, RESULT_SKU_HAS_PARTS},
-                  [6] = {COMMAND_PAYMENT_PROGRESS, RESULT_SKU_HAS_PARTS}};
+                  [6] = {COMMAND_PAYMENT_PROGRESS, RESULT_SKU_HAS_PARTS},
+                  [7] = {COMMAND_DRAW_STORED, RESULT_SKU_HAS_PARTS}};
     CHECK(r->format < ARRAY_COUNT(newest));
     for (int kind = 1; kind <= (int)newest[r->format].kind; kind++) {
         EXPECT(r->seen[kind] > 0, "no command of kind %d", kind);

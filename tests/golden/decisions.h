@@ -5,6 +5,7 @@
  *     'R'  a new state machine begins
  *     'B'  u64 index, u32 size, the batch (proto/command/batch.h); u8 × commands: the results; u16: half
  *          a checksum of the whole replies
+ *     'H'  a restore puts the state on hold: 16 bytes of cluster ID, u64 tokens, u64 generation (engine_rebase)
  *     'S'  u64 digest of the state behind the batch before it */
 #ifndef TESTS_GOLDEN_DECISIONS_H
 #define TESTS_GOLDEN_DECISIONS_H
@@ -13,7 +14,7 @@
 #include "base/crc32c.h"
 #include "proto/command/reply.h"
 
-enum { DECISIONS_RUN = 'R', DECISIONS_BATCH = 'B', DECISIONS_STATE = 'S' };
+enum { DECISIONS_RUN = 'R', DECISIONS_BATCH = 'B', DECISIONS_HOLD = 'H', DECISIONS_STATE = 'S' };
 
 /* Of the fields that the first release had; each later one counts where it is not zero. */
 static inline uint32_t decisions_checksum(uint32_t sum, const struct reply *r)

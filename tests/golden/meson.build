@@ -20,6 +20,7 @@ foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
+test('golden-stories-7', scenario, args: files('stories_format_7.scenario'), suite: 'table')
 test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite: 'table')
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),

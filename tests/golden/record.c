@@ -8,8 +8,10 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
+#include "proto/format.h"
 #include "proto/limits.h"
 #include "tests/golden/decisions.h"
 
@@ -109,3 +111,22 @@ void __wrap_engine_apply(struct engine *e, uint64_t index, const void *batch, si
         put_state(e);
     }
 }
+
+#if FORMAT_NEWEST >= 7 /* no earlier rule depends on the hold */
+void __real_engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t tokens,
+                          uint64_t generation, engine_block_cb block_cb, void *ctx);
+void __wrap_engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t tokens,
+                          uint64_t generation, engine_block_cb block_cb, void *ctx);
+
+void __wrap_engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t tokens,
+                          uint64_t generation, engine_block_cb block_cb, void *ctx)
+{
+    uint8_t numbers[16];
+    store_u64(numbers, tokens);
+    store_u64(numbers + 8, generation);
+    put(&(uint8_t){DECISIONS_HOLD}, 1);
+    put(cluster_id, 16);
+    put(numbers, sizeof numbers);
+    __real_engine_rebase(e, cluster_id, tokens, generation, block_cb, ctx);
+}
+#endif

@@ -51,6 +51,7 @@ static void read_raise(struct scenario *s, struct command *c)
         .orders_max = (uint32_t)word_option_number(s, "orders", 1),
         .idempotency_max = (uint32_t)word_option_number(s, "idempotency", 1),
         .leases_max = (uint32_t)word_option_number(s, "leases", 1),
+        .events_max = (uint32_t)word_option_number(s, "events", 0),
     };
 }
 

@@ -133,6 +133,22 @@ static void turn_step(struct scenario *s)
     set_name(s, word_option(s, "as"), v.order);
 }
 
+static void ignore_block_cb(void *ctx, const struct engine_block *block)
+{
+    (void)ctx;
+    (void)block;
+}
+
+static void restore_step(struct scenario *s)
+{
+    static const uint8_t cluster_id[16] = {1};
+    s->index += RESTORE_GAP_MIN;
+    if (word_option_number(s, "hold", 0) != 0) {
+        engine_rebase(s->engine, cluster_id, RESTORE_GAP_MIN, 1, ignore_block_cb, NULL);
+    }
+    apply(s, NULL);
+}
+
 static void step(struct scenario *s)
 {
     const char *verb = s->words[0];
@@ -142,8 +158,7 @@ static void step(struct scenario *s)
     } else if (strcmp(verb, "clock") == 0) { /* time passes; the next batch shows it */
         s->time_ms = word_number(s, word_at(s, 1));
     } else if (strcmp(verb, "restore") == 0) {
-        s->index += RESTORE_GAP_MIN;
-        apply(s, NULL);
+        restore_step(s);
     } else if (strcmp(verb, "expect") == 0) {
         scenario_expect(s);
     } else if (strcmp(verb, "read") == 0) {
