@@ -36,7 +36,7 @@ class Losses(unittest.TestCase):
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
         if "first_format" in self.id():
             self.cluster.holdfastd = first_format.program(BUILD)
-        elif "units_and_money" in self.id():  # loses the raise to format 6
+        elif "units_and_money" in self.id() or "format_6" in self.id():  # these raise it to format 6
             self.cluster.holdfastd = first_format.program(BUILD, 5)
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
@@ -180,7 +180,6 @@ class Losses(unittest.TestCase):
 
     def test_accepted_hand_overs_and_exchanges_are_not_judged_again(self):
         cluster = self.cluster
-        cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
         cluster.shop("S", "A", units=4)
         given, enlarged = self.order("giver"), self.order("other")
         self.pay(given)
@@ -204,7 +203,6 @@ class Losses(unittest.TestCase):
     def test_accepted_late_payments_are_not_judged_again(self):
         """Each sale is named after the reason for which the backup's state would refuse its payment."""
         cluster, sales = self.cluster, ("limit", "leftover", "stock", "setting", "refused")
-        cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
         for sale in sales:
             cluster.stage.put_sku(sale, 1)
             cluster.stage.put_sale(sale, [sale], orders_per_user_max=1,
@@ -493,7 +491,6 @@ class Losses(unittest.TestCase):
             found = [self.cluster.ctl_json("order", "get", first) for first in firsts]
             return [bool(self.cluster.ctl_json("order", "get", o["replaced_by"] or o["id"])["exchanges_closed"]) for o in found]
 
-        self.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         self.sale({"M": 9, "L": 9})
         firsts = kept, opened, shipped, before, after = [self.bought(user, "M") for user in "abcde"]
         for order in (kept, opened):
@@ -740,7 +737,6 @@ class Losses(unittest.TestCase):
 
     def test_a_temporary_denial_keeps_its_end(self):
         until = "2099-01-01T00:00:00.000Z"
-        self.cluster.ctl_json("cluster", "format", "raise", "--to", "6", "--yes")
         self.cluster.shop("S", "A", units=5)
         self.save()
         self.cluster.ctl_json("denylist", "add", "bot", "--yes")
@@ -1037,8 +1033,9 @@ class Losses(unittest.TestCase):
         self.assertEqual(left_to_sell(), before)
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_late_payments_are_judged_as_before(self):
+    def test_late_payments_are_judged_as_before_in_format_6(self):
         stage = self.cluster.stage
+        self.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         self.cluster.shop("S", "A", units=2, payment_timeout_ms=1000, late_payment="refund")
         self.cluster.shop("lenient", "B", units=1, payment_timeout_ms=1000, late_payment="accept_if_available")
         in_time, too_late, delivered = orders = [self.order("a"), self.order("b"), self.order("c", "lenient", "B")]

@@ -357,7 +357,6 @@ def test_no_id_is_used_twice(shop):
     host = shop.set_up()
     first_export = host.export("first-export")
     with host.running():
-        host.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         host.open_sale()
         orders = host.sell(1)
         backup = host.copy_backup("copy")

@@ -68,7 +68,7 @@ endforeach
 
 # It fails over to a copy that lacks the newest orders.
 test('postgres-lost', find_program('/usr/bin/python3'), args: [files('postgres_lost.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [format_5, holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
 
 # holdfast-relay, a private PostgreSQL and receivers that fail in every way. One of them:
 # tests/integration/postgres/relay_webhooks.py build test_gone

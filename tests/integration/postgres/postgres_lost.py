@@ -8,6 +8,7 @@ import pathlib
 import tempfile
 
 import harness
+import first_format
 from clients.metrics import metric
 from clusters.persisting import persister
 from holdfastctl import USAGE
@@ -136,7 +137,10 @@ def test_events_max_is_raised():
 
     with PrivatePostgres() as server:
         url = server.migrated_database(BUILD)
-        with node(url, "--events-max", "16", "--shards", "2") as cluster:
+        cluster = node(url, "--events-max", "16", "--shards", "2")
+        cluster.holdfastd = first_format.program(BUILD, 5)
+        with cluster:
+            cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
             persist_first_order(cluster)
             cluster.start_backup(cluster.path("backup"))
             for count in range(20):

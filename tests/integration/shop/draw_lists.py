@@ -11,6 +11,7 @@ import subprocess
 import sys
 
 import harness
+import first_format
 from clients.metrics import metric
 from clients.times import at
 from cluster import Cluster
@@ -23,7 +24,6 @@ from time_jump import DAY_MS, TimeJump
 BUILD = harness.build()
 GUIDE = (harness.ROOT / "docs/guides/waiting-line.md").read_text(encoding="utf-8")
 PAGE = 2048  # entries
-RAISE = ("cluster", "format", "raise", "--to", "7", "--yes")
 PATIENCE_S = 90
 
 
@@ -92,7 +92,6 @@ def test_a_month_later():
     with PrivatePostgres() as server:
         url = server.migrated_database(BUILD)
         with Cluster(BUILD, nodes=3, node_options=["--postgres-url", node_role(server, url), "--shards", "4"]) as c:
-            c.ctl(*RAISE)
             backup = c.start_backup(pathlib.Path(c.path("backup")), "--no-postgres")
             c.wait("the first snapshot", lambda: list(pathlib.Path(c.path("backup")).glob("*/*.snapshot")))
             wait_persisted(c)
@@ -147,9 +146,11 @@ def test_format_6_before_and_after_the_migration():
     with PrivatePostgres() as server:
         url = server.migrated_database(BUILD)
         server.sql("DROP TABLE holdfast.draw_lists; DELETE FROM holdfast.schema_migrations WHERE version > 33", url)
-        with Cluster(BUILD, nodes=1, node_options=["--postgres-url", node_role(server, url), "--shards", "4"]) as c:
+        with Cluster(BUILD, nodes=1, node_options=["--postgres-url", node_role(server, url), "--shards", "4"],
+                     holdfastd=first_format.program(BUILD, 5)) as c:
             time = TimeJump(BUILD, c)
-            c.ctl(*RAISE, status=REFUSED, says="format 7 needs 34")
+            c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+            c.ctl("cluster", "format", "raise", "--to", "7", "--yes", status=REFUSED, says="format 7 needs 34")
             open_draw(c, "lost")
             ids = enter_and_draw(c, "lost", 3)
             assert set(verify(c, "lost")) == ids
@@ -171,7 +172,6 @@ def test_format_6_before_and_after_the_migration():
 def test_without_postgres():
     with Cluster(BUILD, nodes=1) as c:
         c.ctl("cluster", "database", "none", "--yes")
-        c.ctl(*RAISE)
         open_draw(c, "lots")
         ids = enter_and_draw(c, "lots", 3)
         assert set(verify(c, "lots")) == ids

@@ -39,7 +39,7 @@ test('recalled-orders', find_program('python3'), args: [files('recalled_orders.p
 
 # The proof of a draw a month later. One test: tests/integration/shop/draw_lists.py build test_without_postgres
 test('draw-lists', find_program('python3'), args: [files('draw_lists.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # Old rows go, and the audit stays green. One test: tests/integration/shop/retention.py build Retention.test_3_erase
 test('retention', find_program('python3'), args: [files('retention.py'), meson.project_build_root()],

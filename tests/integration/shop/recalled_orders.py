@@ -106,7 +106,6 @@ class RecalledOrders(unittest.TestCase):
 
     def test_limits_and_the_next_sale_a_day_later(self):
         self.start(nodes=1)
-        self.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
         stage = self.cluster.stage
         stage.put_sku("A", 5)
         stage.put_sale("old", ["A"], orders_per_user_max=1, closes_at=at(3 * 3600), late_payment="accept_if_available")
@@ -144,7 +143,6 @@ class RecalledOrders(unittest.TestCase):
                                        f" WHERE indexrelname LIKE 'orders%{column}%'", self.url))
 
         self.start(nodes=1)
-        self.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
         wait_persisted(self.cluster)
         self.server.sql("""
             INSERT INTO holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, created_index,

@@ -26,7 +26,7 @@ sys.path.insert(0, str(harness.ROOT / "tests/golden"))
 from check import Old, check_new_work  # noqa: E402
 
 BUILD = harness.build()
-RELEASED, NEEDED = 6, 33  # the format of new clusters, and the last migration that it needs
+RELEASED, NEEDED = 7, 34  # the format of new clusters, and the last migration that it needs
 RAISE = ("cluster", "format", "raise", "--to", str(RELEASED), "--yes")
 
 
@@ -243,7 +243,7 @@ def test_a_dump_from_before_the_migration(server: PrivatePostgres) -> None:
         c.node(1).start()
         c.wait_ready()
         c.wait("the warning", warns)
-        c.wait("writing stops", lambda: f"{NEEDED} is needed" in persister(c).get("error", ""))
+        c.wait("writing stops", lambda: "33 is needed" in persister(c).get("error", ""))  # which has that column
         c.ctl("persist", "accept-loss", "--yes", "--postgres-url", url, status=REFUSED, says=lacks)
         migrate(c, url)
         c.wait("the order's row", lambda: is_closed(url))

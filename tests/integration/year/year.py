@@ -27,7 +27,6 @@ from private_pg import PrivatePostgres
 from processes import wait
 from skips import require_postgres, skip_all
 
-FORMAT = 7
 WEEKS_MIN = 4
 EXPECTED = {"turn in a line", "turn in a draw", "verified draw", "late payment (paid)", "late payment (refund_due)",
             "change of size", "exchange for something cheaper", "hand-over", "partial refund", "return", "chargeback",
@@ -58,8 +57,6 @@ class Year:
             self.host.edit("backup.conf", "--keep 7d", "--keep 10m --snapshot-every 2m")
         self.host.start()
         self.host.wait_healthy()
-        if self.host.ctl_json("cluster", "format")["format"] < FORMAT:
-            self.host.ctl("cluster", "format", "raise", "--to", FORMAT, "--yes")
         self.webhook.respond = self.mailbox.receive
         self.host.ctl("webhook", "add", "shop", self.webhook.url, "--from-start")
         self.chores.replace_credential()
