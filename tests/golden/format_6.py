@@ -13,10 +13,11 @@ SALES = ("checkouts", "free", "returns", "shipped", "trial", "tried", "quotas", 
 LOST_ORDER = "0000400000000"  # of log index 2^20, which the restore skips
 
 
-def restore(cluster: Cluster, url: str) -> None:
+def restore(cluster: Cluster, url: str, write_lost: Callable[[], None] = lambda: None) -> None:
     """Replaces a cluster of one node with its backup, so that the state records a range of lost log indexes."""
     node, snapshot = cluster.node(1), cluster.path("first.snapshot")
     cluster.ctl("snapshot", "save", snapshot)
+    write_lost()
     node.stop()
     shutil.rmtree(node.dir)
     cluster.id = str(uuid.uuid4())
