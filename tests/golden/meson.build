@@ -25,8 +25,10 @@ test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
-test('golden-data', find_program('python3'), args: [files('check.py'), meson.project_build_root(), golden_paths],
-  suite: 'upgrade', priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
+foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', golden_paths[-2]]}
+  test(name, find_program('python3'), args: [files('check.py'), meson.project_build_root(), part[1]],
+    suite: part[0], priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
+endforeach
 test('golden-database', find_program('python3'), args: [files('database.py'), meson.project_build_root(), golden_paths],
   suite: 'upgrade', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 # One script of requests and commands, and what the release answered that format1-4bd068a is of.
