@@ -4,7 +4,8 @@
     cli.py BUILD                    runs cli_script.py once with the programs in BUILD, and compares with each cli-COMMIT/
     cli.py --record COMMIT BUILD    writes output.jsonl and commands.txt in cli-COMMIT/; BUILD is that of the release
 
-An object may have new members, and a row of `-o plain` may have new columns at its end. Any other difference fails.
+An object may have new members, and a row of `-o plain` may have new columns at its end. Any other difference fails,
+unless DIFFERENCES in cli_script.py lists it.
 A recording has a placeholder such as `<number>` wherever cli_script.py declares that a value varies.
 
 The test starts its nodes itself, with a root key and credentials, so that it does not depend on the defaults of the demo.
@@ -342,7 +343,8 @@ def compare(release: str, played: dict[str, list[dict]]) -> Iterator[str]:
 def check(build: pathlib.Path) -> int:
     releases = list(cli_script.SCRIPTS)
     played = play(build, releases[-1])
-    faults = [f"{release}: {fault}" for release in releases for fault in compare(release, played)]
+    faults = [f"{release}: {fault}" for release in releases for fault in compare(release, played)
+              if fault not in cli_script.DIFFERENCES]
     print("\n".join(faults) or f"{len(commands(releases[-1]))} commands print what they printed in {' and '.join(releases)}")
     return 1 if faults else 0
 

@@ -17,6 +17,13 @@ NOT_PINNED = {
     "serve": "is a service, and only logs",
 }
 
+# Values that a newer data format changes on purpose, as cli.py reports them. Each needs an upgrade note in the changelog.
+DIFFERENCES = {
+    # From format 7 on, a replacement continues the version of its order.
+    "order list --sale s: json/2/version is 4, was 2",
+    "order list --sale s: plain/2/10 is '4', was '2'",
+}
+
 # JSON members of any command of which only the type is pinned. Times and unnamed order ids are recognised by their form.
 VARYING_MEMBERS = """
 detail cure error log_index created_index changed_index raised_index applied_index commit_index checkpoint_index last_index
