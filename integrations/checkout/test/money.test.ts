@@ -1,6 +1,6 @@
 // From the "Pay" button to a paid order: totals, sessions, delayed methods, late and double payments, and events.
 import assert from "node:assert/strict"
-import { after, before, describe, test } from "node:test"
+import { after, describe, test } from "node:test"
 import Stripe from "stripe"
 import { type Choices, locationOf, type Purchase, Shop, until } from "./support/index.js"
 import { assertOutcome, beforeExpiry, cancel, comeBack, nearDeadline, recordRefund, untilLate } from "./support/purchases.js"
@@ -319,8 +319,7 @@ describe("payments", { concurrency: true }, () => {
 
 test("afterwards Stripe's balance equals the audit in every currency", () => shop.assertBalanced())
 
-describe("data format 6", { concurrency: true }, () => {
-    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes"))
+describe("from data format 6 on", { concurrency: true }, () => {
     const setExtras = (order: string, ...amounts: number[]) => untaxed.admin.call("patchOrder",
         { path: { order }, body: { extras: amounts.map(amount => ({ label: "Voucher", amount })) } })
 

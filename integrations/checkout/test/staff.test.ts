@@ -47,7 +47,7 @@ async function refundsOf({ checkout }: Purchase): Promise<number[]> {
 }
 
 test("in data format 5, an order is shipped only if its buyer cannot exchange it", async t => {
-    t.after(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes"))
+    t.after(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes"))
     const [open, final] = await Promise.all([buy(await shop.createSale(EXCHANGES)), buy(await shop.createSale())])
     assert.match((await warehouse.act(open.order, "ship")).text, /The buyer can exchange this order until.*Not shipped/)
     assert.match((await warehouse.act(final.order, "ship")).text, /Shipped on/)

@@ -357,7 +357,7 @@ async function follow(deeds: Deed[], status: string): Promise<void> {
 }
 
 test("from data format 6 on, cancellations and refunds can come in any order", { concurrency: true }, async t => {
-    await ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    await ctl("cluster", "format", "raise", "--to", "7", "--yes")
     const cases: [string, Deed[], string][] = [
         ["a unit's money before its cancellation", [12000, "cancel", 12490, "cancel"], "refunded"],
         ["cancellations before the money", ["cancel", "cancel", 24490], "refunded"],
@@ -369,7 +369,7 @@ test("from data format 6 on, cancellations and refunds can come in any order", {
     await Promise.all(cases.map(([name, deeds, status]) => t.test(name, () => follow(deeds, status))))
 })
 
-test("in data format 6, a lost answer restocks no second unit, and an uncaptured payment counts as returned", async () => {
+test("from data format 6 on, a lost answer restocks no second unit, and an uncaptured payment counts as returned", async () => {
     const [paid, repaid] = [await paidBuyer(2), await paidBuyer(2)]
     const drop = await createDrop(1)
     const uncaptured = await Buyer.atPayment(drop)
@@ -397,7 +397,7 @@ test("no payment is left to refund, and the audit is clean", async () => {
 })
 
 test("a payment for an order that holdfast has deleted is left to the staff", async () => {
-    await ctl("cluster", "format", "raise", "--to", "6", "--yes")
+    await ctl("cluster", "format", "raise", "--to", "7", "--yes")
     await pruneOldOrder()
     const buyer = await Buyer.atPayment(await createDrop(1))
     network.loseRequests = "/pay"

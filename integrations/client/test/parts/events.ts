@@ -76,7 +76,6 @@ async function unpaidOrders(cluster: Cluster): Promise<void> {
 }
 
 async function fieldsOfFormat6(cluster: Cluster): Promise<void> {
-    await cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
     const { order_id } = await cluster.admin.placeOrder((await cluster.sale("closed", 1))("ann"))
     const body = { extras: [{ label: "Delivery", amount: 490 }], exchanges_closed: true }
     await cluster.admin.call("patchOrder", { path: { order: order_id }, body })
