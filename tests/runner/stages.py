@@ -43,7 +43,7 @@ class Node:
     checks: tuple[tuple[str, ...], ...] = ()  # Commands that count as one test each.
     packages: tuple[str, ...] = ()  # The folders whose test files it runs.
     slow: bool = False  # Either the files named *.slow.test.ts, or the others.
-    jobs: int = CORES
+    jobs: int = min(CORES + 1, CLUSTERS)  # These tests wait less than other cluster tests.
 
 
 @dataclasses.dataclass(frozen=True)

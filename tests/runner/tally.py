@@ -46,5 +46,7 @@ class Tally:
             self.failed.append(f"{stage}: meson test did not run to its end")
 
     def report(self) -> str:
-        total = f"{len(self.passed)} passed, {len(self.failed)} failed" + (f", {len(self.skipped)} skipped" if self.skipped else "")
+        total = f"{len(self.passed)} passed, {len(self.failed)} failed"
+        if self.skipped:
+            total += f", {len(self.skipped)} skipped"
         return "\n".join([*(f"skipped: {s}" for s in self.skipped), *(f"FAILED: {f}" for f in self.failed), total])
