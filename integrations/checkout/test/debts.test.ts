@@ -282,7 +282,7 @@ test("the upgrade lists the open debts of release 0.4.0, and is silent about tho
     await shop.service.kill()
     await db.query(`
         DROP TABLE checkout.refunds;
-        ALTER TABLE checkout.sessions DROP owed, DROP delayed, DROP obstacle;
+        ALTER TABLE checkout.sessions DROP owed, DROP delayed, DROP obstacle, DROP call_off_entry;
         ${refundsMigration}`)
     await shop.service.start()
     assert.deepEqual(await Promise.all(purchases.map(listed)), [3000, 0, 0, 5000])
