@@ -1,6 +1,6 @@
 // The service's database: those of earlier releases, and behind a connection pooler.
 import assert from "node:assert/strict"
-import { spawn } from "node:child_process"
+import { execFileSync, spawn } from "node:child_process"
 import { readFileSync, writeFileSync } from "node:fs"
 import { after, test } from "node:test"
 import { MIGRATIONS } from "../src/schema/index.js"
@@ -13,7 +13,18 @@ const shop = await Shop.start({ serve: false })
 after(() => shop.stop())
 const sale = await shop.createSale()
 
-for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12]] as const) {
+/** Uses the server's own pg_dump, because an older one refuses to run. The key after \restrict is random. */
+async function dumpSchema(): Promise<string[]> {
+    const [programs] = await shop.query("SELECT setting || '/pg_dump' AS pg_dump FROM pg_config WHERE name = 'BINDIR'")
+    const schema = execFileSync(String(programs!.pg_dump), ["--schema-only", shop.postgresUrl], { encoding: "utf8" })
+    return schema.split("\n").filter(line => !/^\\(un)?restrict /.test(line))
+}
+
+await shop.service.start()
+await shop.service.kill()
+const newSchema = await dumpSchema()
+
+for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12], ["0.5.0", 18]] as const) {
     test(`the database of release ${release} is migrated with all its data, and its buyers keep their IDs`, async () => {
         await shop.query("DROP SCHEMA IF EXISTS checkout CASCADE")
         await shop.query(readFileSync(new URL(`../../test/database-${release}.sql`, import.meta.url), "utf8"))
@@ -30,6 +41,8 @@ for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12]] as const)
         const shown = await shop.service.run("show", "ada@mail.example")
         assert.match(shown.stdout, /Heidestraße 17/, shown.stderr)
         assert.deepEqual(await shop.query("SELECT version FROM checkout.installation"), [{ version: MIGRATIONS.length }])
+        // A difference means that a released migration was edited. Add a new migration instead.
+        assert.deepEqual(await dumpSchema(), newSchema)
         assert.deepEqual(await dump(), before)
         assert.deepEqual(await shop.query("SELECT key FROM checkout.jobs WHERE due_at IS NOT NULL ORDER BY 1"), planned)
         await shop.service.start()
