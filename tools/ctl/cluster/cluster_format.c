@@ -70,7 +70,7 @@ static enum ctl_exit raise_format(struct ctl *ctl, uint32_t format)
 
 /* ---- the warnings of a raise ---- */
 
-#define WARNINGS_MAX 4
+#define WARNINGS_MAX 6
 
 /* By the format that is reached: what existing programs must expect, and what still follows the old rules. */
 static const char *const warnings[][WARNINGS_MAX] = {
@@ -89,7 +89,9 @@ static const char *const warnings[][WARNINGS_MAX] = {
            "you had recorded: record them again",
            "an old checkout can still use a voucher that you removed before the raise",
            "refunded orders become restockable, even if you have added their units by hand"},
-    [7] = {"without PostgreSQL, orders that left memory before the raise do not count against the "
+    [7] = {"a checkout that reports order_version must read it from the order, not assume 1",
+           "after a refunded price cut, a return can refund less: pay out refunded_now",
+           "without PostgreSQL, orders that left memory before the raise do not count against the "
            "limits per user",
            "stock that you added before the raise stays available to the buyers of closed sales",
            "a pause that began before the raise keeps no hold",
