@@ -178,6 +178,23 @@ describe("a debt", { concurrency: true }, () => {
         assert.ok(alertsOf(shop, repaid).some(text => /you still have.*Amount: €20.00/s.test(text)))
     })
 
+    test("that was waived after a call-off and then paid hides no second won dispute", async () => {
+        const off = await shop.createSale(), paid = await buy(off)
+        const first = paid.payment.dispute(2000), second = paid.payment.dispute(1500)
+        await shop.idle()
+        await callOff(off, [paid])
+        await support.act(paid.order, "waive")
+        await shop.idle()
+        paid.payment.closeDispute(first, "won")
+        assert.equal(await listed(paid), 2000)
+        assert.ok(alertsOf(shop, paid).some(text => /you still have.*"manual".*Amount: €85.00/s.test(text)))
+        for (const amount of [8500, 2000]) await recordRefund(shop, paid.order, { amount, reason: "manual" })
+        await shop.idle()
+        paid.payment.closeDispute(second, "won")
+        await shop.idle()
+        assert.ok(alertsOf(shop, paid).some(text => /you still have.*Amount: €15.00/s.test(text)))
+    })
+
     test("from a call-off's cancelled refund is not paid because a lost dispute is won after all", async () => {
         const off = await shop.createSale(), paid = await buy(off)
         const dispute = paid.payment.dispute(2000)

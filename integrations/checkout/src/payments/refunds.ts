@@ -222,7 +222,8 @@ export class Refunds {
         if (waived === 0 && !since.some(row => row.owed > 0 && row.state !== "recorded")) {
             return requestUndo(this.service, this.db, sale_id, order_id)
         }
-        await this.alert({ problem: "retained", amount: Math.min(kept, waived) })
+        const won = this.money.disputes.filter(({ reinstated }) => reinstated > 0)
+        await this.alert({ problem: "retained", amount: Math.min(kept, waived), occasion: String(won.length) })
         if (kept <= waived) return
         await this.holdForCheck(`row ${this.ledger.rows.length}`)
         this.ledger.addDropped(kept - waived)
