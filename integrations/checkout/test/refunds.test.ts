@@ -506,7 +506,7 @@ describe("money that goes back", { concurrency: true }, () => {
 })
 
 describe("from data format 6 on, a refund that states units and money", { concurrency: true }, () => {
-    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes"))
+    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes"))
 
     async function takeBack(order: string, size: string, amount: number): Promise<void> {
         await recordRefund(shop, order, { lines: [{ sku: `${sale}-${size}`, quantity: 1 }], amount, restock: true })
