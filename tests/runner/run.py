@@ -120,7 +120,7 @@ class Runner:
     def test_in_foreground(self, name: str, stage: Stage, runs: list[Run]) -> None:
         if not runs and not stage.node:
             return
-        print(f"\n== {name}")
+        sys.stdout.write(f"\n== {name}\n")  # One write, so that the background cannot print into the line.
         with self.timing(name):
             for run in runs:
                 self.test(self.foreground, name, stage, run)

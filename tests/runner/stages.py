@@ -89,9 +89,9 @@ STAGES = {
     "cluster": Stage(GCC, (clusters("cluster"),)),
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
-        Run(names=("relay-nats-cases", "gateway_behaviour", "relay-refused", "relay-crashes", "gateway_http2", "gateway_tls",
-                   "gateway_http2_shared", "cluster-smoke", "gateway_http-https-workers", "gateway_certificates", "relay-nats",
-                   "gateway_http"),
+        Run(names=("relay-nats-cases", "relay-refused", "gateway_behaviour-cases", "gateway_behaviour", "relay-crashes",
+                   "gateway_http2", "gateway_tls", "gateway_http2_shared", "cluster-smoke", "gateway_http-https-workers",
+                   "gateway_certificates", "relay-nats", "gateway_http"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
                      prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),

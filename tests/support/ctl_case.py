@@ -14,6 +14,7 @@ import sys
 import tempfile
 import unittest
 
+import harness
 from demo_options import demo_options
 from holdfastctl import OK, Holdfastctl, clean_environment
 from private_pg import psql
@@ -126,7 +127,7 @@ def main(set_up=lambda: None):
         signal.signal(number, lambda *_: sys.exit(1))
     try:
         set_up()
-        unittest.main(verbosity=2)
+        unittest.main(argv=[sys.argv[0], *harness.unittest_arguments(sys.argv[1:])], verbosity=2)
     finally:
         for directory in glob.glob(os.path.join(BASE, "*/")):
             CLI.ctl("demo", "down", "--dir", directory, "--wipe", "--yes", status=None)

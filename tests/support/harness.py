@@ -65,7 +65,18 @@ def run_cases(cases: Mapping[str, Callable[..., object]], *shared: object, names
         sys.exit(1)
 
 
+def unittest_arguments(names: list[str]) -> list[str]:
+    """Replaces --except and the tests after it, written CLASS.test_…, with all other tests of the script."""
+    if names[:1] != ["--except"]:
+        return names
+    classes: Any = unittest.defaultTestLoader.loadTestsFromModule(sys.modules["__main__"])
+    tests = [test.id().removeprefix("__main__.") for tests_of_class in classes for test in tests_of_class]
+    if not set(names[1:]) < set(tests):
+        sys.exit(f"no such test; the tests are: {' '.join(tests)}")
+    return [test for test in tests if test not in names]
+
+
 def run_unittest(case: type[unittest.TestCase] | None = None) -> None:
     """For a script of unittest classes. Its arguments after BUILD are CLASS, CLASS.test_…, or test_… of the class `case`."""
     names = [f"{case.__name__}.{name}" if case and name.startswith("test_") else name for name in sys.argv[2:]]
-    unittest.main(argv=[sys.argv[0], *names], verbosity=2)
+    unittest.main(argv=[sys.argv[0], *unittest_arguments(names)], verbosity=2)

@@ -1,6 +1,9 @@
 # The same in a cluster. One test: tests/integration/ctl/audit_log.py build test_a_person_goes
-test('audit-log', find_program('python3'), args: [files('audit_log.py'), meson.project_build_root()],
+test('audit-log', find_program('python3'), args: [files('audit_log.py'), meson.project_build_root(), 'test_everything'],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', priority: 1, timeout: 600)
+test('audit-log-cases', find_program('python3'),
+  args: [files('audit_log.py'), meson.project_build_root(), '--except', 'test_everything'],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 600)
 
 test('audit-selling', find_program('python3'), args: [files('audit_selling.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
@@ -12,10 +15,21 @@ foreach name : ['audit_entries', 'staff_tasks']
 endforeach
 
 # holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
-foreach name : ['audit', 'counts', 'resources', 'nodes', 'demo', 'operator']
+foreach name : ['audit', 'nodes', 'demo', 'operator']
   test('ctl-' + name, find_program('python3'), args: [files('ctl_' + name + '.py'), holdfastctl],
-    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: name in ['counts', 'resources'] ? 'main' : 'cluster',
-    priority: name in ['counts', 'resources', 'demo'] ? 1 : 0, timeout: 300)
+    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster',
+    priority: name == 'demo' ? 1 : 0, timeout: 300)
+endforeach
+foreach name, main_cases : {
+  'counts': ['Counts.test_shopify', 'LastUnits.test_each_command'],
+  'resources': ['StockFiles.test_stock_files', 'StockFiles.test_deliveries_in_a_file', 'Sales.test_sales', 'Resources.test_skus',
+    'Resources.test_eligibilities', 'Resources.test_orders', 'Resources.test_leases', 'Resources.test_the_denylist'],
+}
+  script = [files('ctl_' + name + '.py'), holdfastctl]
+  test('ctl-' + name, find_program('python3'), args: [script, main_cases],
+    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', timeout: 300)
+  test('ctl-' + name + '-cases', find_program('python3'), args: [script, '--except', main_cases],
+    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
 endforeach
 
 # The demo's credentials and encrypted links; and what `demo up --shop` accepts.

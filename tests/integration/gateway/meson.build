@@ -19,10 +19,16 @@ test('refusals', find_program('python3'), args: [files('refusals.py'), meson.pro
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # The gateway in front of a real node. Again, one of them: tests/integration/gateway/gateway_http.py GATEWAY NODE NAME
-foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_tokens', 'gateway_traces', 'gateway_tls', 'gateway_certificates']
+foreach name : ['gateway_http', 'gateway_tokens', 'gateway_traces', 'gateway_tls', 'gateway_certificates']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
     suite: ['main', 'threads'], timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
 endforeach
+slow_cases = ['who_waits_costs_nothing', 'slow_reader_harms_nobody', 'a_slow_line_gets_the_whole_answer']
+script = [files('gateway_behaviour.py'), holdfast_gateway, holdfastd]
+test('gateway_behaviour', find_program('python3'), args: [script, '--except', slow_cases],
+  suite: ['main', 'threads'], timeout: 300, depends: first_format)
+test('gateway_behaviour-cases', find_program('python3'), args: [script, slow_cases],
+  suite: ['cluster', 'threads'], timeout: 300, depends: first_format)
 
 # Extras, payments under way, exchanges and parts, with the examples of their guides.
 foreach name : ['order_totals', 'order_exchanges']

@@ -23,8 +23,12 @@ test('invitations', find_program('python3'), args: [files('invitations.py'), mes
   depends: [first_format, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
 
 # Orders that have left memory. One test: tests/integration/shop/old_orders.py build test_one_order
-test('old-orders', find_program('python3'), args: [files('old_orders.py'), meson.project_build_root()],
+main_cases = ['test_one_order', 'test_lists']
+test('old-orders', find_program('python3'), args: [files('old_orders.py'), meson.project_build_root(), main_cases],
   depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', priority: 1, timeout: 600)
+test('old-orders-cases', find_program('python3'),
+  args: [files('old_orders.py'), meson.project_build_root(), '--except', main_cases],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
 test('checkout-webhook', find_program('python3'), args: [files('checkout_webhook.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 120)
