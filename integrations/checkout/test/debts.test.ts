@@ -187,12 +187,14 @@ describe("a debt", { concurrency: true }, () => {
         await shop.idle()
         paid.payment.closeDispute(first, "won")
         assert.equal(await listed(paid), 2000)
-        assert.ok(alertsOf(shop, paid).some(text => /you still have.*"manual".*Amount: €85.00/s.test(text)))
-        for (const amount of [8500, 2000]) await recordRefund(shop, paid.order, { amount, reason: "manual" })
+        assert.ok(alertsOf(shop, paid).some(text => /you still have.*--reason manual.*Amount: €85.00/s.test(text)))
+        await shop.cluster.ctl("order", "refund", paid.order, "--amount", "85.00", "--reason", "manual")
+        await recordRefund(shop, paid.order, { amount: 2000, reason: "manual" })
         await shop.idle()
         paid.payment.closeDispute(second, "won")
         await shop.idle()
         assert.ok(alertsOf(shop, paid).some(text => /you still have.*Amount: €15.00/s.test(text)))
+        assert.equal(paid.payment.balance, 12_000)
     })
 
     test("from a call-off's cancelled refund is not paid because a lost dispute is won after all", async () => {

@@ -54,8 +54,9 @@ export const ADVICE = {
     dropped: "After a won dispute, a cancelled refund or a restore, holdfast lacks a promised refund that the "
         + `buyer has not received. ${DECIDE} ${LISTED} The order is on hold until you release it.`,
     retained: "The drop was called off, but you still have the amount below. It is not listed, because staff have marked "
-        + "a refund as not owed. If they have paid that refund after all, first make sure that it is recorded, with the reason "
-        + "\"manual\" if they paid without Stripe. What is then left to refund is from a won dispute: record a refund for it.",
+        + "a refund as not owed. If they have paid that refund after all, first make sure that it is recorded. If they paid "
+        + "without Stripe, use `holdfastctl order refund ORDER --amount AMOUNT --reason manual`, because the staff page "
+        + "would pay it again. What is then left to refund is from a won dispute: record a refund for it.",
     overlap: "One refund was made while another was still open, or the service cannot tell their sequence. The amount below "
         + "was counted towards the other refund, so the buyer gets it only once. If the buyer is to get both, record another "
         + "refund of this amount, unless you have already done so. If the buyer is to get it only once, do nothing.",
