@@ -505,8 +505,8 @@ describe("money that goes back", { concurrency: true }, () => {
     })
 })
 
-describe("from data format 6 on, a refund that states units and money", { concurrency: true }, () => {
-    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes"))
+function testUnitsAndMoney(format: string): void {
+    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", format, "--yes"))
 
     async function takeBack(order: string, size: string, amount: number): Promise<void> {
         await recordRefund(shop, order, { lines: [{ sku: `${sale}-${size}`, quantity: 1 }], amount, restock: true })
@@ -553,7 +553,9 @@ describe("from data format 6 on, a refund that states units and money", { concur
         }
         assert.deepEqual(await toShip(paid), [])
     })
-})
+}
+
+describe("in data format 6, a refund that states units and money", { concurrency: true }, () => testUnitsAndMoney("6"))
 
 test("money that comes back after holdfast has forgotten the payment's total is not paid out", async () => {
     const [won, repeated, owing, cancelled] = await Promise.all([buy(), buy(), buy(), buy()])
@@ -679,6 +681,8 @@ test("without the permission to refund, only the staff get a mail, and the refun
     await assertOutcome(shop, paid, afterRefunds(12_000))
     await assertHold(paid, null)
 })
+
+describe("in data format 7, a refund that states units and money", { concurrency: true }, () => testUnitsAndMoney("7"))
 
 test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced({ EUR: paidOtherwise }))
 

@@ -207,7 +207,7 @@ def main(build):
         assert text_of(driver, ".sale .parts") == "7 left"
         check_log(driver, "DOM] Password forms")
         check_older_format(driver, c)
-        c.ctl("cluster", "format", "raise", "--to", "7", "--yes")
+        c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         check_exchanges(driver, c)
         check_payment_under_way(driver, c)
         check_paid_orders(driver, c)

@@ -322,11 +322,11 @@ def test_too_many_to_wait_for(cluster, driver, shop):
     wait_for(cluster, buyer, "There are not enough left")
 
 
-# ---- From data format 6 on. These tests come last, because the format cannot be lowered again. ----
+# ---- Data format 6. These tests come last, because the format cannot be lowered again. ----
 
 def raise_format(cluster):
-    if cluster.ctl_json("cluster", "format")["format"] < 7:
-        cluster.ctl("cluster", "format", "raise", "--to", 7, "--yes")
+    if cluster.ctl_json("cluster", "format")["format"] < 6:
+        cluster.ctl("cluster", "format", "raise", "--to", 6, "--yes")
 
 
 def test_quota_in_a_waiting_line(cluster, driver, shop):
