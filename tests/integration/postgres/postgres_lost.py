@@ -81,6 +81,7 @@ def test_webhooks_are_lost_with_the_database():
         databases = ["--postgres-url", url]
         with node(url, "--shards", "2") as cluster:
             open_shop(cluster)
+            wait_persisted(cluster)  # A webhook is refused while the leader creates the shards.
             cluster.ctl("webhook", "add", "points", "http://127.0.0.1:9/events", *databases)
             order(cluster, "ann")
             wait_persisted(cluster)

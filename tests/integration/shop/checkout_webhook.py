@@ -4,7 +4,7 @@
 Usage: checkout_webhook.py BUILD
 """
 import harness
-from clusters.persisting import cluster_with_postgres
+from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
 
 ORIGIN = "http://127.0.0.1:9"  # no relay runs, so nothing is sent
@@ -34,6 +34,7 @@ def main():
         cluster.shop("S", "A", 9)
         order = cluster.ctl_json("order", "place", "S", "--user", "ann", "--line", "A")["id"]
         cluster.ctl("order", "pay", order)
+        wait_persisted(cluster)  # A webhook is refused while the leader creates the shards.
 
         def expect(is_service):
             (sink,) = cluster.stage.expect(200, "GET", "/v1/sinks", who="backend", listener="admin").json["items"]
