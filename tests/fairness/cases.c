@@ -376,6 +376,26 @@ static void test_nobody_passes_an_entry_that_fits(void **state)
     }
 }
 
+static void test_exchange_without_restock_takes_a_unit(void **state)
+{
+    (void)state;
+    for (int restocks = 0; restocks <= 1; restocks++) {
+        struct command_sale d = usual_sale("s");
+        begin(16);
+        d.offers[P].oversell_allowance = 1;
+        put(&d);
+        deliver("A", 2);
+        uint64_t id = buy("u:bob", units(1, "P"), nothing);
+        enter("u:ann", "s", units(2, "P"));
+        succeed(STAFF, (struct command){.kind = COMMAND_ORDER_EXCHANGE,
+                                        .order_exchange = {.order = id,
+                                                           .restock = restocks,
+                                                           .lines_count = 1,
+                                                           .lines = {units(1, "A")}}});
+        expect(PROGRESS_NO_HOLD, RULE(PROGRESS_NO_HOLD) | (restocks ? 0 : RULE(ORDER_DIRECT)));
+    }
+}
+
 static void test_exchange_leaves_the_units_of_the_next_sale(void **state)
 {
     (void)state;
@@ -515,6 +535,7 @@ int main(void)
         cmocka_unit_test(test_order_line_that_stays_keeps_its_price),
         cmocka_unit_test(test_waived_units_refund_nothing),
         cmocka_unit_test(test_nobody_passes_an_entry_that_fits),
+        cmocka_unit_test(test_exchange_without_restock_takes_a_unit),
         cmocka_unit_test(test_exchange_leaves_the_units_of_the_next_sale),
         cmocka_unit_test(test_exchange_leaves_the_units_of_a_larger_request),
         cmocka_unit_test(test_refunded_money_buys_nothing),
