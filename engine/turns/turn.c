@@ -14,7 +14,8 @@
  * two kits and withhold a shared part. Each part has its own time, so that an early hold on a
  * plentiful part cannot shorten that on a scarce one.
  *
- * Since format 7 a paused sale goes on keeping units, and their time stands still. */
+ * Since format 7 a paused sale goes on keeping units, and their time stands still. An entry that exceeds limits which
+ * were lowered later has no claim on any unit, and its turn only ends it. */
 #include "engine/turns/turn.h"
 
 #include "engine/sales/parts.h"
@@ -53,11 +54,22 @@ static int64_t units_on_offer(const struct engine *e, uint32_t sku, uint32_t sal
     return units;
 }
 
+/* The largest request in a queue that has a claim on units. */
+static int64_t largest_claim(const struct engine *e, uint32_t sku, uint32_t sale)
+{
+    return rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES) ? sale_quantity_max(e, sale, sku)
+                                                        : INT64_MAX;
+}
+
+static int64_t largest_fillable(const struct engine *e, uint32_t sku, uint32_t sale)
+{
+    return smaller(units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID), largest_claim(e, sku, sale));
+}
+
 /* The first member of a queue whose request free and unpaid units together could fill; 0: none. */
 static uint32_t first_fillable(const struct engine *e, uint32_t sku, uint32_t sale)
 {
-    return waiting_first(e, waiting_queue(sku, sale),
-                         units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID));
+    return waiting_first(e, waiting_queue(sku, sale), largest_fillable(e, sku, sale));
 }
 
 /* ---- keeping units ---- */
@@ -137,6 +149,7 @@ static struct turn find_kept(const struct engine *e, uint32_t part, uint32_t las
 #define SEARCH_SLOTS 32
 struct search {
     const struct engine *engine;
+    bool only_claims; /* it skips the entries that exceed largest_claim */
     uint64_t questions;
     struct search_slot {
         uint32_t part, sale;
@@ -175,16 +188,22 @@ static int64_t units_not_kept(struct search *s, uint32_t sku, uint32_t sale, uin
     return units;
 }
 
-/* The first member of a queue whose request fits the free units that are not kept for others; 0: none. */
+/* The first member of a queue whose request fits the free units that are not kept for others; 0: none. An entry without
+ * a claim takes nothing, so it need not wait for a hold, which may be that of an entry behind it. */
 static uint32_t first_of_queue(struct search *s, uint32_t sku, uint32_t sale)
 {
     const struct engine *e = s->engine;
-    uint32_t first =
-        waiting_first(e, waiting_queue(sku, sale), units_on_offer(e, sku, sale, STOCK_FREE));
-    if (first == 0 || line_entry_at(e, first)->quantity <= units_not_kept(s, sku, sale, first)) {
+    const struct rank_key queue = waiting_queue(sku, sale);
+    int64_t units_max = units_on_offer(e, sku, sale, STOCK_FREE);
+    if (s->only_claims) {
+        units_max = smaller(units_max, largest_claim(e, sku, sale));
+    }
+    uint32_t first = waiting_first(e, queue, units_max);
+    if (first == 0 || line_entry_at(e, first)->quantity > largest_claim(e, sku, sale) ||
+        line_entry_at(e, first)->quantity <= units_not_kept(s, sku, sale, first)) {
         return first;
     }
-    return waiting_first(e, waiting_queue(sku, sale), units_not_kept(s, sku, sale, 0));
+    return waiting_first(e, queue, smaller(units_max, units_not_kept(s, sku, sale, 0)));
 }
 
 /* The same among all queues for a part. */
@@ -231,6 +250,13 @@ struct turn turn_find(const struct engine *e, uint32_t part)
     return (struct turn){.member = member};
 }
 
+struct turn turn_find_claim(const struct engine *e, uint32_t part)
+{
+    struct search search = {.engine = e, .only_claims = true};
+    uint32_t member = first_of_part(&search, part);
+    return member != 0 ? (struct turn){.member = member} : find_kept(e, part, UINT32_MAX);
+}
+
 bool turn_is_owed(const struct engine *e, uint32_t sale)
 {
     const struct sale *s = sale_at(e, sale);
@@ -273,11 +299,8 @@ static uint32_t next_draw(const struct engine *e, uint32_t sale)
 /* The units of a part that the entries for a SKU in a sale want. Before format 7, one that can be filled makes all count. */
 static int64_t units_in_queue(const struct engine *e, uint32_t part, uint32_t sku, uint32_t sale)
 {
-    int64_t units_max = units_on_offer(e, sku, sale, STOCK_FREE_OR_UNPAID);
-    if (rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES)) {
-        units_max =
-            smaller(units_max, sale_quantity_max(e, sale, sku)); /* it may have been lowered */
-    } else if (first_fillable(e, sku, sale) != 0) {
+    int64_t units_max = largest_fillable(e, sku, sale);
+    if (!rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES) && first_fillable(e, sku, sale) != 0) {
         units_max = UINT32_MAX;
     }
     int64_t available = sku_at(e, part)->available;

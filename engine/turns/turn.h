@@ -20,6 +20,8 @@ static inline int64_t turn_spare(struct turn t, int64_t free)
 }
 
 struct turn turn_find(const struct engine *e, uint32_t part);
+/* What an order must leave of a part. Unlike turn_find, this skips entries that exceed lowered limits. */
+struct turn turn_find_claim(const struct engine *e, uint32_t part);
 /* Whether an entry of this sale could have its turn if the sale were open. */
 bool turn_is_owed(const struct engine *e, uint32_t sale);
 /* The units of a part that entries wait for in sales that have not ended, including draws that are not drawn yet.

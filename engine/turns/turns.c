@@ -206,6 +206,6 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
 
 int64_t turns_leave(const struct engine *e, uint32_t part, int64_t free)
 {
-    struct turn t = turns_find(e, part);
+    struct turn t = format_in_force(e, 6) ? turn_find_claim(e, part) : turn_older_find(e, part);
     return t.member == 0 ? turn_spare(t, free) : 0;
 }

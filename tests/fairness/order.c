@@ -42,7 +42,7 @@ static void check_exchange(struct fairness *f, const struct taken *taken, struct
     for (size_t i = 0; i < f->entries_count; i++) {
         const struct entry *x = &f->entries[i];
         const struct need *n = x->state == ENTRY_WAITING ? request_need(&x->request, pool) : NULL;
-        if (n == NULL || x->request.too_large || !request_is_fillable(&x->request, taken)) {
+        if (n == NULL || !request_is_fillable(&x->request, taken)) {
             continue;
         }
         wanted += n->units;

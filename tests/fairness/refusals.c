@@ -7,7 +7,7 @@ static bool is_awaited(const struct fairness *f, struct str pool)
 {
     for (const struct entry *x = f->entries; x < f->entries + f->entries_count; x++) {
         if (x->state == ENTRY_WAITING && request_need(&x->request, pool) != NULL &&
-            !x->request.too_large && request_is_fillable(&x->request, NULL)) {
+            request_is_fillable(&x->request, NULL)) {
             return true;
         }
     }

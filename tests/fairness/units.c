@@ -237,6 +237,9 @@ bool requests_compete(const struct request *a, const struct request *b)
 
 static bool is_covered(const struct request *r, const struct taken *taken, bool with_unpaid)
 {
+    if (r->too_large) {
+        return false;
+    }
     for (const struct need *n = r->needs; n < r->needs + r->count; n++) {
         int64_t units = n->free + n->allowance + taken_from(taken, n->pool);
         const struct taken_item *item = taken_find(taken, n->pool);

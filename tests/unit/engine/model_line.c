@@ -470,7 +470,7 @@ static int64_t next_look(const struct model *m, int part, struct model_turn t)
 
 int64_t model_left_by_entries(const struct model *m, int part, int64_t free)
 {
-    struct model_turn t = find_turn(m, part);
+    struct model_turn t = m->format >= 6 ? model_find_claim(m, part) : find_turn(m, part);
     return t.member >= 0 ? 0 : t.kept_for >= 0 && t.spare < free ? t.spare : free;
 }
 

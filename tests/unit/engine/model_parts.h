@@ -133,6 +133,8 @@ struct model_turn {
     bool paused;
 };
 struct model_turn model_find_turn(const struct model *m, int part);
+/* Any entry that an order must not pass, or else the hold. */
+struct model_turn model_find_claim(const struct model *m, int part);
 /* What a buyer's own exchange must leave. */
 int64_t model_units_awaited(const struct model *m, int part);
 /* How long the sale has been paused since its opening. */

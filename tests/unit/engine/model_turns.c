@@ -55,6 +55,12 @@ static bool is_served(const struct model *m, int member)
     return model_sells(m, m->members[member].sale);
 }
 
+static bool share_queue(const struct model *m, int a, int b)
+{
+    return m->members[a].sale == m->members[b].sale &&
+           m->members[a].entry.sku == m->members[b].entry.sku;
+}
+
 static bool is_earlier(const struct model *m, int a, int b)
 {
     if (b < 0) {
@@ -84,6 +90,12 @@ bool model_allows_quantity(const struct model *m, int sale, int sku, uint32_t qu
            (d->units_per_user_max == 0 || quantity <= d->units_per_user_max);
 }
 
+static bool has_claim(const struct model *m, int member)
+{
+    const struct model_member *x = &m->members[member];
+    return m->format < 7 || model_allows_quantity(m, x->sale, x->entry.sku, x->entry.quantity);
+}
+
 static bool has_enough(const struct model *m, int member, bool with_unpaid)
 {
     bool enough = model_offer_of(m, m->members[member].sale, m->members[member].entry.sku) >= 0;
@@ -103,7 +115,7 @@ static struct model_turn keep_in_sale(const struct model *m, int sale, int part)
     int first = -1;
     for (int i = 0; d->line_hold_ms != 0 && i < m->members_count; i++) {
         if (m->members[i].sale == sale && wanted(m, i, part) > 0 && (paused || is_served(m, i)) &&
-            has_enough(m, i, true) && is_earlier(m, i, first)) {
+            has_enough(m, i, true) && has_claim(m, i) && is_earlier(m, i, first)) {
             first = i;
         }
     }
@@ -149,13 +161,26 @@ static bool fits(const struct model *m, int member)
     return enough;
 }
 
+/* An entry without a claim ends, despite any hold, once it is the first of its queue for which there are enough units. */
+static bool is_dismissed(const struct model *m, int member, int part)
+{
+    bool ends = !has_claim(m, member) && is_served(m, member) && has_enough(m, member, false);
+    for (int i = 0; ends && i < m->members_count; i++) {
+        ends = !(i != member && wanted(m, i, part) > 0 && share_queue(m, i, member) &&
+                 is_earlier(m, i, member) && has_enough(m, i, false));
+    }
+    return ends;
+}
+
 /* The earliest entry that fits and wants one of this SKU's parts; -1: none. */
 static int first_rival(const struct model *m, int sku)
 {
     int first = -1;
     for (int i = 0; i < m->members_count; i++) {
         for (uint32_t p = 0; p < m->skus[sku].parts_count; p++) {
-            if (wanted(m, i, m->skus[sku].parts[p]) > 0 && is_earlier(m, i, first) && fits(m, i)) {
+            int part = m->skus[sku].parts[p];
+            if (wanted(m, i, part) > 0 && is_earlier(m, i, first) &&
+                (fits(m, i) || is_dismissed(m, i, part))) {
                 first = i;
             }
         }
@@ -175,12 +200,21 @@ struct model_turn model_find_turn(const struct model *m, int part)
     return (struct model_turn){.member = member, .kept_for = -1};
 }
 
+struct model_turn model_find_claim(const struct model *m, int part)
+{
+    for (int i = 0; i < m->members_count; i++) {
+        if (wanted(m, i, part) > 0 && has_claim(m, i) && fits(m, i)) {
+            return (struct model_turn){.member = i, .kept_for = -1};
+        }
+    }
+    return keep(m, part, m->sales_count - 1);
+}
+
 /* Whether any entry for the same SKU in the same sale could be filled. */
 static bool queue_can_be_filled(const struct model *m, int member, int part)
 {
     for (int i = 0; i < m->members_count; i++) {
-        if (wanted(m, i, part) > 0 && m->members[i].sale == m->members[member].sale &&
-            m->members[i].entry.sku == m->members[member].entry.sku && has_enough(m, i, true)) {
+        if (wanted(m, i, part) > 0 && share_queue(m, i, member) && has_enough(m, i, true)) {
             return true;
         }
     }
@@ -196,8 +230,7 @@ int64_t model_units_awaited(const struct model *m, int part)
             continue;
         }
         if (m->format >= 7) {
-            bool counts = asked_for(m, i, part) > 0 && has_enough(m, i, true) &&
-                          model_allows_quantity(m, x->sale, x->entry.sku, x->entry.quantity);
+            bool counts = asked_for(m, i, part) > 0 && has_enough(m, i, true) && has_claim(m, i);
             units += counts ? asked_for(m, i, part) : 0;
             continue;
         }
