@@ -52,6 +52,8 @@ static int64_t units_obtainable(const struct engine *e, uint32_t sale, uint32_t 
 static uint64_t sum_fillable(const struct engine *e, struct rank_key from, struct rank_sum first)
 {
     int64_t units_max = units_obtainable(e, from.sale, from.sku);
+    int64_t allowed = sale_quantity_max(e, from.sale, from.sku); /* it may have been lowered */
+    units_max = allowed < units_max ? allowed : units_max;
     if (first.units - first.count < (uint64_t)units_max) { /* none of them can be too large */
         return first.units;
     }

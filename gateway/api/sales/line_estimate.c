@@ -127,6 +127,14 @@ static bool units_return_together(const Holdfast__Sale *s, const Holdfast__Entry
            (s->allocation == ALLOCATION_LINE && e->entered_ms < s->opens_ms);
 }
 
+/* Staff can lower the limits after an entry was made. */
+static bool exceeds_limits(const Holdfast__Sale *s, const Holdfast__Offer *o,
+                           const Holdfast__Entry *e)
+{
+    return e->quantity > o->units_per_order_max ||
+           (s->units_per_user_max != 0 && e->quantity > s->units_per_user_max);
+}
+
 struct line_estimate line_estimate_at(const Holdfast__Sale *s, const Holdfast__Entry *e,
                                       int64_t now_ms)
 {
@@ -140,7 +148,7 @@ struct line_estimate line_estimate_at(const Holdfast__Sale *s, const Holdfast__E
     /* The offer of a kit does not show all parts that are missing. */
     estimate.units_left =
         e->lacking_units > 0 ? e->quantity - e->lacking_units : units_for_line(o, o->reserved);
-    if (e->quantity > estimate.units_left) {
+    if (e->quantity > estimate.units_left || exceeds_limits(s, o, e)) {
         estimate.can_be_passed = e->smaller_units > 0;
     } else if (needed <= free) {
         estimate.outlook = OUTLOOK_LIKELY;

@@ -347,6 +347,13 @@ def test_an_entry_that_cannot_be_filled(shop):
     expect(enter("over", "three", 3), units_left=2, **never)
     expect(enter("over", "two", 2), outlook="likely")
 
+    for sale, lower_limit in (("per-order", ("--offer", "per-order=250,max=2")), ("per-user", ("--units-per-user", "2"))):
+        shop.sale(sale, 3, *later, "line")
+        expect(enter(sale, "three", 3), outlook="likely")
+        shop.ctl("sale", "put", sale, *lower_limit)
+        expect(enter(sale, "two", 2), outlook="likely")
+        expect(shop.entry(sale, "three"), units_left=3, **never)
+
     shop.sale("drawn", 2, *later, "draw", "--draws", "+1h", "--draw-source", "dice")
     wishes = {"single": 1, **{f"three-{i}": 3 for i in range(12)}}
     for user, quantity in wishes.items():

@@ -46,6 +46,7 @@ static struct parts *begin(void)
     p.denial.denied = true;
     p.buyer.sale = &p.sale;
     p.offer.sku = p.entry.sku = sku;
+    p.offer.units_per_order_max = UINT32_MAX;
     p.offers[0] = &p.offer;
     p.sale.offers = p.offers;
     p.sale.n_offers = 1;
