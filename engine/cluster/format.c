@@ -7,7 +7,7 @@
 #include "proto/format.h"
 
 /* One entry, whatever the size of the state: the tables of the new format are there, and empty. Format 3 tells of
- * what older ones kept to themselves, and format 6 looks at all waiting lines again. */
+ * what older ones kept to themselves, and each format from 6 on looks at all waiting lines again. */
 enum result format_raise(struct engine *e, const struct command *c, struct reply *r)
 {
     (void)r;
@@ -26,7 +26,7 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
         s->format_2_index = format_in_force(e, 2) ? s->format_index : e->root->index;
         s->event_oldest = e->root->event_first;
     }
-    if (c->format_raise.format >= 6 && !format_in_force(e, 6)) {
+    if (c->format_raise.format >= 6) {
         turns_change_rules(e);
     }
     e->root->format = c->format_raise.format;

@@ -188,8 +188,15 @@ static int64_t units_not_kept(struct search *s, uint32_t sku, uint32_t sale, uin
     return units;
 }
 
-/* The first member of a queue whose request fits the free units that are not kept for others; 0: none. An entry without
- * a claim takes nothing, so it need not wait for a hold, which may be that of an entry behind it. */
+/* An entry without a claim must not wait for the hold of an entry behind it, which would in turn wait for this one. */
+static bool ends_despite_hold(const struct engine *e, uint32_t member, uint32_t sale)
+{
+    const struct line_entry *x = line_entry_at(e, member);
+    return sale_settings_at(e, sale)->line_hold_ms != 0 &&
+           x->quantity > largest_claim(e, x->sku, sale);
+}
+
+/* The first member of a queue whose request fits the free units that are not kept for others; 0: none. */
 static uint32_t first_of_queue(struct search *s, uint32_t sku, uint32_t sale)
 {
     const struct engine *e = s->engine;
@@ -199,7 +206,7 @@ static uint32_t first_of_queue(struct search *s, uint32_t sku, uint32_t sale)
         units_max = smaller(units_max, largest_claim(e, sku, sale));
     }
     uint32_t first = waiting_first(e, queue, units_max);
-    if (first == 0 || line_entry_at(e, first)->quantity > largest_claim(e, sku, sale) ||
+    if (first == 0 || ends_despite_hold(e, first, sale) ||
         line_entry_at(e, first)->quantity <= units_not_kept(s, sku, sale, first)) {
         return first;
     }

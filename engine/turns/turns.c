@@ -140,10 +140,10 @@ void turns_note_draw(struct engine *e, uint32_t sale)
 void turns_change_rules(struct engine *e)
 {
     for (uint32_t part = 1; part <= sku_used(e); part++) {
-        if (sku_at(e, part)->waited != 0) {
+        if (sku_at(e, part)->waited != 0 && !format_in_force(e, 6)) {
             record_kept(e, part, turn_older_find(e, part));
-            look(e, part);
         }
+        look(e, part);
     }
 }
 

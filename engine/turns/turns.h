@@ -16,7 +16,7 @@ void turns_note_move(struct engine *e, uint32_t part, bool is_return);
 void sale_look(struct engine *e, uint32_t sale);
 /* The same when its draw is done. All its free units count as having just come back. */
 void turns_note_draw(struct engine *e, uint32_t sale);
-/* The rules of format 6 are about to apply. A hold that is running continues if they allow it. */
+/* The rules of format 6 or a later one are about to apply. A hold that is running continues if they allow it. */
 void turns_change_rules(struct engine *e);
 
 /* ---- looking ---- */

@@ -87,7 +87,7 @@ static enum result raise_format(struct model *m, uint32_t format)
         return RESULT_BACKLOG_FULL;
     }
     m->raised = m->format < 2 && format >= 2 ? m->index : m->raised;
-    if (m->format < 6 && format >= 6) {
+    if (m->format < format && format >= 6) {
         model_turns_change_rules(m);
     }
     m->format = m->format < format ? format : m->format;

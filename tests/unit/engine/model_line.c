@@ -491,7 +491,9 @@ void model_turns_change_rules(struct model *m)
 {
     for (int part = 0; part < m->skus_count; part++) {
         if (m->skus[part].has_turns) {
-            note_on_sale(m, part, find_turn(m, part));
+            if (m->format < 6) {
+                note_on_sale(m, part, find_turn(m, part));
+            }
             model_look(m, part);
         }
     }

@@ -119,7 +119,7 @@ void model_unpark(struct model *m, int sale);
 void model_entry_forget(struct model *m, int member);
 /* What is left of these free units for a direct order; it can be below zero. */
 int64_t model_left_by_entries(const struct model *m, int part, int64_t free);
-/* Format 6 is about to be in force. */
+/* Format 6 or a later one is about to be in force. */
 void model_turns_change_rules(struct model *m);
 /* When draws and turns go on. */
 int64_t model_line_due(const struct model *m);

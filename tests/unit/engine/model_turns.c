@@ -161,10 +161,11 @@ static bool fits(const struct model *m, int member)
     return enough;
 }
 
-/* An entry without a claim ends, despite any hold, once it is the first of its queue for which there are enough units. */
+/* In a sale with holds, an entry without a claim ends once it is the first of its queue for which there are enough units. */
 static bool is_dismissed(const struct model *m, int member, int part)
 {
-    bool ends = !has_claim(m, member) && is_served(m, member) && has_enough(m, member, false);
+    bool ends = terms_of(m, member)->line_hold_ms != 0 && !has_claim(m, member) &&
+                is_served(m, member) && has_enough(m, member, false);
     for (int i = 0; ends && i < m->members_count; i++) {
         ends = !(i != member && wanted(m, i, part) > 0 && share_queue(m, i, member) &&
                  is_earlier(m, i, member) && has_enough(m, i, false));
