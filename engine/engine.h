@@ -104,5 +104,7 @@ size_t engine_settle(struct engine *e, size_t blocks_max);
 /* Verifies every invariant of docs/internals/architecture.md by a full scan: for tests, the simulator and
  * audit. Returns the number of violations and describes the first in `text`. */
 uint64_t engine_check(const struct engine *e, char *text, size_t size);
+/* The same without the progress of waiting lines: a late turn is no reason to refuse a backup. */
+uint64_t engine_check_data(const struct engine *e, char *text, size_t size);
 
 #endif

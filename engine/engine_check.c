@@ -498,7 +498,7 @@ static void check_tables(struct audit *a)
     }
 }
 
-uint64_t engine_check(const struct engine *e, char *text, size_t size)
+uint64_t engine_check_data(const struct engine *e, char *text, size_t size)
 {
     struct audit a = {.e = e, .text = text, .size = size};
     if (size > 0) {
@@ -523,5 +523,16 @@ uint64_t engine_check(const struct engine *e, char *text, size_t size)
     const char *line = line_check(e);
     expect(&a, line == NULL, "line: %s", line != NULL ? line : "");
     memory_release(&a.scratch);
+    return a.violations;
+}
+
+uint64_t engine_check(const struct engine *e, char *text, size_t size)
+{
+    struct audit a = {
+        .e = e, .text = text, .size = size, .violations = engine_check_data(e, text, size)};
+    if (a.violations == 0 && e->root->initialized != 0) {
+        const char *turns = line_check_turns(e);
+        expect(&a, turns == NULL, "line: %s", turns != NULL ? turns : "");
+    }
     return a.violations;
 }

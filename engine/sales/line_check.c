@@ -1,6 +1,7 @@
 /* What must be true of lines and draws, by a full scan: a part of engine_check. */
 #include "engine/sales/line_check.h"
 
+#include "engine/sales/parts.h"
 #include "engine/state/derived.h"
 #include "engine/state/waiting.h"
 #include "engine/turns/turn_older.h"
@@ -64,7 +65,6 @@ static const char *check_entry(const struct engine *e, uint32_t member)
     return NULL;
 }
 
-/* Nobody waits beside free units, unless the SKU is about to be looked at. */
 static const char *check_sku(const struct engine *e, uint32_t sku)
 {
     const struct sku_more *more = sku_more_at(e, sku);
@@ -77,20 +77,7 @@ static const char *check_sku(const struct engine *e, uint32_t sku)
         (more->has_turns != 0) != (e->turns_due.place[sku] != 0)) {
         return "whether somebody waits for a SKU";
     }
-    if (!format_in_force(e, 6) && more->has_turns != 0 && turn_older_hold_is_empty(e, sku)) {
-        return NULL;
-    }
-    bool due = more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
-    struct turn next = turns_find(e, sku);
-    bool is_recorded = format_in_force(e, 6)
-                           ? kept_until_ms(e, sku) == next.kept_until_ms
-                           : entry_hold_at(e, next.kept_for)->state == HOLD_RUNNING;
-    if (!due && next.kept_for != 0 &&
-        (!is_recorded || more->turns_ms > turns_change_ms(e, sku, next))) {
-        return "units are kept for an entry, and nothing will end that";
-    }
-    return !due && next.member != 0 ? "units are free, and an entry waits that wants no more"
-                                    : NULL;
+    return NULL;
 }
 
 const char *line_check(const struct engine *e)
@@ -112,4 +99,53 @@ const char *line_check(const struct engine *e)
     bool adds_up = waiting == counted && waiting == e->turns.nodes[e->turns.root].count &&
                    drawing == e->draws.nodes[e->draws.root].count;
     return found == NULL && !adds_up ? "the number of entries" : found;
+}
+
+/* ---- turns ---- */
+
+static bool is_due(const struct engine *e, uint32_t part)
+{
+    const struct sku_more *more = sku_more_at(e, part);
+    return more->has_turns != 0 && more->turns_ms <= e->root->time_ms;
+}
+
+/* A kit gets its turn through any of its parts. They stay due while there is no room for orders, or a batch has done its share. */
+static bool is_any_part_due(const struct engine *e, uint32_t part)
+{
+    for (uint32_t sku = 0; (sku = waiting_next_sku(e, part, sku)) != 0;) {
+        for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+            if (is_due(e, sku_part(e, sku, i).sku)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static const char *check_turns(const struct engine *e, uint32_t part)
+{
+    const struct sku_more *more = sku_more_at(e, part);
+    if (is_due(e, part) ||
+        (!format_in_force(e, 6) && more->has_turns != 0 && turn_older_hold_is_empty(e, part))) {
+        return NULL;
+    }
+    struct turn next = turns_find(e, part);
+    bool is_recorded = format_in_force(e, 6)
+                           ? kept_until_ms(e, part) == next.kept_until_ms
+                           : entry_hold_at(e, next.kept_for)->state == HOLD_RUNNING;
+    if (next.kept_for != 0 && (!is_recorded || more->turns_ms > turns_change_ms(e, part, next))) {
+        return "units are kept for an entry, and nothing will end that";
+    }
+    return next.member != 0 && !is_any_part_due(e, part)
+               ? "units are free, and an entry waits that wants no more"
+               : NULL;
+}
+
+const char *line_check_turns(const struct engine *e)
+{
+    const char *found = NULL;
+    for (uint32_t i = 1; found == NULL && i <= sku_used(e); i++) {
+        found = check_turns(e, i);
+    }
+    return found;
 }

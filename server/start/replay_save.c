@@ -171,7 +171,7 @@ int replay_save(struct replay *r, const char *path, struct snapshot_header *head
     if (lstat(path, &st) == 0) {
         return reuse_file(r, path, header, error);
     }
-    if (engine_check(r->engine, violation, sizeof violation) > 0) {
+    if (engine_check_data(r->engine, violation, sizeof violation) > 0) {
         return backup_fail(error, "%s: the replayed state violates an invariant: %s",
                            r->folder->path, violation);
     }

@@ -125,7 +125,7 @@ static int judge(const char *path, const struct snapshot_header *h, struct engin
             "another snapshot, or the holdfastctl of version %s",
             path, (unsigned long long)h->index, (unsigned long long)h->digest, h->version);
     }
-    uint64_t violations = engine_check(e, first, sizeof first);
+    uint64_t violations = engine_check_data(e, first, sizeof first);
     if (violations > 0) {
         return snapshot_fail(error,
                              "%s: the state violates %llu invariants, the first: %s; the node that "

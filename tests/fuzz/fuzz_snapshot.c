@@ -172,7 +172,7 @@ static bool load_all(void)
         return false;
     }
     CHECK(engine_index(engine) == h.index && engine_digest(engine) == h.digest);
-    CHECK(engine_check(engine, text, sizeof text) == 0);
+    CHECK(engine_check_data(engine, text, sizeof text) == 0);
     engine_destroy(engine);
     return true;
 }

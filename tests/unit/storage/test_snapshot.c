@@ -540,13 +540,71 @@ static void test_writer_refuses(void **state)
     gathered_free(g);
 }
 
+static void apply(struct command c, int64_t time_ms)
+{
+    static uint8_t buffer[BATCH_SIZE_MAX];
+    struct batch_builder b;
+    char key[32];
+    uint64_t index = engine_index(engine) + 1;
+    snprintf(key, sizeof key, "at-%llu", (unsigned long long)index);
+    batch_begin(&b, buffer, sizeof buffer);
+    add(&b, &c, key);
+    size_t size = batch_end(&b, time_ms);
+    engine_apply(engine, index, buffer, size, ordered, NULL);
+}
+
+/* Adds a sale with one entry, which needs the unpaid units too. */
+static void add_waiting_line(struct str sale, int64_t opens_ms, uint64_t hold_ms)
+{
+    struct command c = {.kind = COMMAND_SALE_PUT};
+    c.sale_put = (struct command_sale){.id = sale,
+                                       .currency = "EUR",
+                                       .allocation = ALLOCATION_LINE,
+                                       .opens_ms = opens_ms,
+                                       .closes_ms = 100000,
+                                       .payment_timeout_ms = 100000,
+                                       .line_hold_ms = hold_ms,
+                                       .orders_per_user_max = 1,
+                                       .offers_count = 1,
+                                       .offers = {{STR_LITERAL("A"), 100, 500, 0}}};
+    apply(c, 1000);
+    c = (struct command){.kind = COMMAND_LINE_ENTER,
+                         .line = {.sale = sale, .user = STR_LITERAL("ann")}};
+    c.line.wish = (struct command_line){STR_LITERAL("A"), 500};
+    apply(c, 1000);
+}
+
+/* Format 6 ends a hold too late if an older sale has taken it over. */
+static void test_a_late_turn_is_no_damage(void **state)
+{
+    (void)state;
+    struct snapshot_header h;
+    char text[256];
+    struct engine *usual = engine;
+    make_state();
+    apply((struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise = {6}}, 1000);
+    add_waiting_line(STR_LITERAL("older"), 1, 400);
+    add_waiting_line(STR_LITERAL("newer"), 2000, 1000);
+    apply((struct command){.kind = COMMAND_SKU_PUT, .sku_put.sku = STR_LITERAL("B")}, 2000);
+    assert_int_equal(engine_check(engine, text, sizeof text), 1);
+    write_good(bad);
+    assert_int_equal(snapshot_load(bad, &h, NULL, NULL, error), 0);
+    engine_destroy(engine);
+    engine = usual;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),         cmocka_unit_test(test_rebase),
-        cmocka_unit_test(test_every_flipped_byte), cmocka_unit_test(test_every_length),
-        cmocka_unit_test(test_chunks_moved),       cmocka_unit_test(test_another_state),
-        cmocka_unit_test(test_a_later_format),     cmocka_unit_test(test_writer_refuses),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_rebase),
+        cmocka_unit_test(test_every_flipped_byte),
+        cmocka_unit_test(test_every_length),
+        cmocka_unit_test(test_chunks_moved),
+        cmocka_unit_test(test_another_state),
+        cmocka_unit_test(test_a_later_format),
+        cmocka_unit_test(test_writer_refuses),
+        cmocka_unit_test(test_a_late_turn_is_no_damage),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
