@@ -15,6 +15,7 @@
     RULE(LIMITS_OUTLAST_RETENTION,  7, "orders that have left memory do not count against the limits per user") \
     RULE(REPLACEMENT_KEEPS_VERSION, 7, "a replacement accepts the extras of an outdated checkout") \
     RULE(PAUSE_KEEPS_HOLDS,         7, "a pause ends the holds of a waiting line") \
+    RULE(PASSED_HOLD_IS_CHECKED,    7, "a line hold that passes to an older sale can delay turns until it ends") \
     RULE(NEXT_SALE_KEEPS_STOCK,     7, "buyers of a closed sale can take the stock of the next sale") \
     RULE(INSTANT_TURN_CAN_STRIKE,   7, "no order from a waiting line earns a strike") \
     RULE(CLOSED_GIFT_STAYS,         7, "a buyer can cancel a free order that is closed for shipping") \

@@ -201,7 +201,10 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
     } else if (format_in_force(e, 5)) {
         turn_older_note_holds(e, part, t.kept_for);
     }
-    set_due(e, part, change_ms);
+    /* The record names no entry, so an older sale can take over the hold that began with an opening. */
+    bool has_passed = t.kept_for != 0 && rule_in_force(e, RULE_PASSED_HOLD_IS_CHECKED) &&
+                      turn_find(e, part).kept_for != t.kept_for;
+    set_due(e, part, has_passed ? e->root->time_ms : change_ms);
 }
 
 int64_t turns_leave(const struct engine *e, uint32_t part, int64_t free)

@@ -567,6 +567,9 @@ void model_end_batch(struct model *m, uint32_t commands)
             m->reached[PATH_LINE_KEPT_SOME] += t.kept_for >= 0 && t.units < model_available(m, sku);
             m->reached[PATH_LINE_KEPT_PAUSED] += t.paused;
             note_on_sale(m, sku, t);
+            if (m->format >= 7 && find_turn(m, sku).kept_for != t.kept_for) {
+                m->skus[sku].turns = m->time;
+            }
         } else if (m->skus[sku].has_turns) {
             note_keeping(m, sku, t.kept_for);
         }
