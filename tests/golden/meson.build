@@ -1,6 +1,7 @@
 # What earlier versions wrote: README.md. All read every format* directory there is.
 golden_directories = ['format1-4bd068a', 'format1-6223a82', 'format2-6223a82', 'format3-911ef5e6', 'format4-a582f06b',
-                      'format5-e9a868d0', 'format5-3e526ac3', 'format6-28f4e0b6', 'format6-230a38fc', 'format7-434f8ce4']
+                      'format5-e9a868d0', 'format5-3e526ac3', 'format6-28f4e0b6', 'format6-230a38fc', 'format7-434f8ce4',
+                      'format7-add0a75b']
 golden_paths = []
 decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
@@ -25,7 +26,8 @@ test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
-foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', golden_paths[-2]]}
+previous_release = meson.current_source_dir() / 'format6-230a38fc'
+foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', previous_release]}
   test(name, find_program('python3'), args: [files('check.py'), meson.project_build_root(), part[1]],
     suite: part[0], priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 endforeach
