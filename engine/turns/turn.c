@@ -261,7 +261,10 @@ struct turn turn_find_claim(const struct engine *e, uint32_t part)
 {
     struct search search = {.engine = e, .only_claims = true};
     uint32_t member = first_of_part(&search, part);
-    return member != 0 ? (struct turn){.member = member} : find_kept(e, part, UINT32_MAX);
+    if (member == 0) {
+        return find_kept(e, part, UINT32_MAX);
+    }
+    return (struct turn){.member = member};
 }
 
 bool turn_is_owed(const struct engine *e, uint32_t sale)
