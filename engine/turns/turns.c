@@ -189,21 +189,6 @@ int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
     return next_change_ms(e, part, t, true);
 }
 
-/* The record of a hold names no entry, so an older sale could take its units for new ones. A hold that began with an opening
- * then does without recorded units. Returns false if the hold passes on regardless, which it does only to ever older sales. */
-static bool keep_with_holder(struct engine *e, uint32_t part, struct turn t)
-{
-    if (turn_find(e, part).kept_for == t.kept_for) {
-        return true;
-    }
-    sku_kept_edit(e, part)->units = 0;
-    if (turn_find(e, part).kept_for == t.kept_for) {
-        return true;
-    }
-    record_kept(e, part, t);
-    return false;
-}
-
 void turns_rest(struct engine *e, uint32_t part, struct turn t)
 {
     int64_t change_ms = next_change_ms(e, part, t, false);
@@ -216,8 +201,9 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
     } else if (format_in_force(e, 5)) {
         turn_older_note_holds(e, part, t.kept_for);
     }
+    /* The record names no entry, so an older sale can take over the hold that began with an opening. */
     bool has_passed = t.kept_for != 0 && rule_in_force(e, RULE_PASSED_HOLD_IS_CHECKED) &&
-                      !keep_with_holder(e, part, t);
+                      turn_find(e, part).kept_for != t.kept_for;
     set_due(e, part, has_passed ? e->root->time_ms : change_ms);
 }
 

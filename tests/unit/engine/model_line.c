@@ -568,10 +568,6 @@ void model_end_batch(struct model *m, uint32_t commands)
             m->reached[PATH_LINE_KEPT_PAUSED] += t.paused;
             note_on_sale(m, sku, t);
             if (m->format >= 7 && find_turn(m, sku).kept_for != t.kept_for) {
-                m->skus[sku].kept = 0; /* the hold of an opening needs none */
-            }
-            if (m->format >= 7 && find_turn(m, sku).kept_for != t.kept_for) {
-                note_on_sale(m, sku, t);
                 m->skus[sku].turns = m->time;
             }
         } else if (m->skus[sku].has_turns) {
