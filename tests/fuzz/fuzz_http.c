@@ -100,6 +100,17 @@ static void seed_request(const char *name, bool admin, const char *key, const ch
     seed(name, admin, out);
 }
 
+/* So many requests that the last ones are answered from the gateway's copy. */
+static void seed_hot_sale(void)
+{
+    struct text requests = TEXT_INIT;
+    for (int i = 0; i < 24; i++) {
+        text_append_str(&requests, STR_LITERAL("GET /v1/sales/s HTTP/1.1\r\nHost: h\r\n\r\n"));
+    }
+    seed("sale-hot", false, text_cstring(&requests));
+    text_close(&requests);
+}
+
 void fuzz_seeds(void)
 {
     const char *shop = HTTP_WORLD_KEY_BACKEND, *ops = HTTP_WORLD_KEY_ADMIN,
@@ -123,6 +134,7 @@ void fuzz_seeds(void)
                  "GET /v1/order-requests/o1?wait=1", "", NULL);
     seed_request("sale-get", false, eye, "GET /v1/sales/s?consistency=strong",
                  "Accept: application/json\r\n", NULL);
+    seed_hot_sale();
     seed_request("sale-head", false, eye, "HEAD /v1/sales/s", "", NULL);
     seed_request("sales-list", false, eye, "GET /v1/sales?limit=1", "", NULL);
     seed_request("grant", false, shop, "POST /v1/sales/s/eligibilities", "",

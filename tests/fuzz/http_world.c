@@ -11,8 +11,10 @@
 #include "engine/state/status.h"
 #include "gateway/api/gateway.h"
 #include "gateway/api/monitor/order_history.h"
+#include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/rejections.h"
 #include "gateway/api/sales/sale_events.h"
-#include "gateway/api/upstream/order_requests.h"
+#include "gateway/api/upstream/claims.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/socket_batch.h"
 #include "gateway/pages/server/pages.h"
@@ -377,6 +379,21 @@ const char *http_world_user_token(void)
 
 /* ---- one connection ---- */
 
+/* The next run has a new state machine, and its clock starts again. Nothing that was learned from this one may be left. */
+static void forget_cluster(struct gateway *g)
+{
+    hot_sales_destroy(g->hot_sales);
+    rejections_destroy(g->rejections);
+    claims_destroy(g->claims);
+    admission_close(&g->admission);
+    shared_state_destroy(g->shared);
+    g->shared = shared_state_create(1);
+    admission_init(&g->admission, g->shared->admission, g->worker);
+    g->claims = claims_create();
+    g->rejections = rejections_create(g);
+    g->hot_sales = hot_sales_create(g);
+}
+
 void http_world_run(const struct http_world_input *in, const void *data, size_t size,
                     struct text *answer)
 {
@@ -445,8 +462,7 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
         CHECK(engine_check(engine, text, sizeof text) == 0);
         engine_destroy(engine);
         engine = NULL;
-        order_requests_destroy(g->shared->order_requests);
-        g->shared->order_requests = order_requests_create(1);
+        forget_cluster(g);
     }
 }
 
