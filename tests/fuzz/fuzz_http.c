@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "gateway/api/request/routes.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/http_world.h"
 
@@ -111,11 +112,60 @@ static void seed_hot_sale(void)
     text_close(&requests);
 }
 
+/* A segment of a route's pattern, with something that exists in place of a parameter. */
+static struct str fill_segment(struct str segment)
+{
+    const char *const values[][2] = {{"{sale}", "s"},
+                                     {"{sku}", "A"},
+                                     {"{user}", "u1"},
+                                     {"{name}", "job"},
+                                     {"{order}", http_world_order()}};
+    for (size_t i = 0; i < ARRAY_COUNT(values); i++) {
+        if (str_equal(segment, str_from(values[i][0]))) {
+            return str_from(values[i][1]);
+        }
+    }
+    return segment.len > 0 && segment.ptr[0] == '{' ? STR_LITERAL("x") : segment;
+}
+
+/* A fuzzer rarely guesses a path together with the key that it needs. */
+static void seed_route(const struct route *r)
+{
+    struct text line = TEXT_INIT, name = TEXT_INIT;
+    const char *method = llhttp_method_name((llhttp_method_t)r->method);
+    text_appendf(&line, "%s ", method);
+    text_appendf(&name, "route-%s", method);
+    for (unsigned i = 0; i < r->segments_count; i++) {
+        struct str segment = fill_segment(r->segments[i]);
+        text_appendf(&line, "/%.*s", (int)segment.len, segment.ptr);
+        text_appendf(&name, "-%.*s", (int)segment.len, segment.ptr);
+    }
+    const char *key = HTTP_WORLD_KEY_ADMIN;
+    bool admin = (r->listeners & ON_ADMIN) != 0;
+    if ((r->roles & ROLE_USER) != 0) {
+        key = http_world_user_token();
+        admin = false;
+    } else if ((r->roles & ROLE_ADMIN) == 0) {
+        key = HTTP_WORLD_KEY_BACKEND;
+    }
+    char fields[64];
+    snprintf(fields, sizeof fields, "%s%s",
+             (r->flags & ROUTE_KEY) != 0 ? "Idempotency-Key: r\r\n" : "",
+             (r->flags & ROUTE_IF_MATCH) != 0 ? "If-Match: *\r\n" : "");
+    seed_request(text_cstring(&name), admin, key, text_cstring(&line), fields,
+                 (r->flags & ROUTE_BODY) != 0 ? "{}" : NULL);
+    text_close(&line);
+    text_close(&name);
+}
+
 void fuzz_seeds(void)
 {
     const char *shop = HTTP_WORLD_KEY_BACKEND, *ops = HTTP_WORLD_KEY_ADMIN,
                *eye = HTTP_WORLD_KEY_VIEWER;
     char text[1024], sign[64];
+    for (size_t i = 0; i < routes_count; i++) {
+        seed_route(&routes[i]);
+    }
     seed_request(
         "order-place", false, shop, "POST /v1/orders", "Idempotency-Key: \"k7\"\r\n",
         "{\"sale_id\":\"s\",\"user_id\":\"u2\",\"lines\":[{\"sku\":\"A\",\"quantity\":2}]}");

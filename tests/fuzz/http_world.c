@@ -15,6 +15,7 @@
 #include "gateway/api/sales/rejections.h"
 #include "gateway/api/sales/sale_events.h"
 #include "gateway/api/upstream/claims.h"
+#include "gateway/api/upstream/cluster_watch.h"
 #include "gateway/http/connection.h"
 #include "gateway/http/socket_batch.h"
 #include "gateway/pages/server/pages.h"
@@ -116,6 +117,7 @@ static void need_engine(void)
 /* ---- in place of net/client/client.c ---- */
 
 #define PENDING_MAX 256
+#define NODE_ID     1
 
 static struct pending {
     struct client_submit *submit;
@@ -150,7 +152,7 @@ enum client_outcome client_call(struct client *c, struct client_call *req,
 {
     (void)c;
     CHECK(target == CLIENT_TARGET_LEADER || target == CLIENT_TARGET_ANY ||
-          target == CLIENT_TARGET_OLDER);
+          target == CLIENT_TARGET_OLDER || target == NODE_ID);
     CHECK(deadline_ms >= memory_uv_now_ms);
     CHECK(holdfast__request__get_packed_size(request) < COMMAND_SIZE_MAX);
     http_world_reads++;
@@ -160,10 +162,10 @@ enum client_outcome client_call(struct client *c, struct client_call *req,
     need_engine();
     Holdfast__Response *response = arena_alloc(&arena, sizeof *response);
     holdfast__response__init(response);
-    if (request->min_index > engine_index(engine)) {
+    /* There is only a state machine, so questions that need the node or PostgreSQL time out. */
+    if (request->min_index > engine_index(engine) ||
+        !views_answer(engine, request, response, &arena)) {
         response->status = HOLDFAST__STATUS__STATUS_TIMEOUT;
-    } else {
-        CHECK(views_answer(engine, request, response, &arena));
     }
     /* What a real one has passed through. */
     size_t size = holdfast__response__get_packed_size(response);
@@ -190,8 +192,8 @@ void client_call_cancel(struct client *c, struct client_call *req)
 void client_get_info(const struct client *c, struct client_info *info)
 {
     (void)c;
-    *info = (struct client_info){.leader_id = 1, .term = 1, .nodes_count = 1};
-    info->nodes[0] = (struct client_node_info){.id = 1, .connected = true, .ready = true};
+    *info = (struct client_info){.leader_id = NODE_ID, .term = 1, .nodes_count = 1};
+    info->nodes[0] = (struct client_node_info){.id = NODE_ID, .connected = true, .ready = true};
 }
 
 static uint64_t shown_index;
@@ -385,10 +387,12 @@ static void forget_cluster(struct gateway *g)
     hot_sales_destroy(g->hot_sales);
     rejections_destroy(g->rejections);
     claims_destroy(g->claims);
+    cluster_watch_destroy(g->cluster_watch);
     admission_close(&g->admission);
     shared_state_destroy(g->shared);
     g->shared = shared_state_create(1);
     admission_init(&g->admission, g->shared->admission, g->worker);
+    g->cluster_watch = cluster_watch_create(g);
     g->claims = claims_create();
     g->rejections = rejections_create(g);
     g->hot_sales = hot_sales_create(g);
@@ -400,6 +404,7 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     struct gateway *g = &gateway;
     struct listener *l = &g->listeners[in->admin ? LISTENER_ADMIN : LISTENER_PUBLIC];
     g->request_id_next = 0;
+    pace_init(&g->pace, 1, g->workers);
     shown_index = 0;
     http_world_commands = http_world_reads = 0;
     g->log_watch = (struct log_watch){.index = 0};
@@ -570,7 +575,11 @@ bool http_answer_next(struct str *text, struct http_answer *out)
     struct str length = field_of(out->head, "Content-Length: "),
                type = field_of(out->head, "Content-Type: ");
     unsigned long size = length.ptr != NULL ? strtoul(length.ptr, NULL, 10) : 0;
-    CHECK(length.ptr != NULL || out->status == 100 || out->status == 204 || out->status == 304);
+    if (out->status == 200 && str_equal(type, STR_LITERAL("text/event-stream"))) {
+        size = rest.len; /* it ends with the connection */
+    } else {
+        CHECK(length.ptr != NULL || out->status == 100 || out->status == 204 || out->status == 304);
+    }
     /* No body of ours begins so: what does is the answer behind one to HEAD. */
     bool absent = rest.len == 0 || (rest.len >= 9 && memcmp(rest.ptr, "HTTP/1.1 ", 9) == 0);
     if (!absent) {
