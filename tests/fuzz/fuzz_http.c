@@ -140,6 +140,9 @@ static void seed_route(const struct route *r)
         text_appendf(&line, "/%.*s", (int)segment.len, segment.ptr);
         text_appendf(&name, "-%.*s", (int)segment.len, segment.ptr);
     }
+    for (char *dot; (dot = memchr(name.data, '.', name.len)) != NULL;) {
+        *dot = '-'; /* linters choose files by their extension */
+    }
     const char *key = HTTP_WORLD_KEY_ADMIN;
     bool admin = (r->listeners & ON_ADMIN) != 0;
     if ((r->roles & ROLE_USER) != 0) {

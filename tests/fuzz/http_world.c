@@ -146,6 +146,24 @@ enum client_outcome client_submit(struct client *c, struct client_submit *req, c
     return CLIENT_OK;
 }
 
+/* Questions that the state machine cannot answer without its node or PostgreSQL. */
+static bool needs_node(const Holdfast__Request *request)
+{
+    switch ((int)request->body_case) {
+    case HOLDFAST__REQUEST__BODY_NODE_STATUS:
+    case HOLDFAST__REQUEST__BODY_MOVE_LEADER:
+    case HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY:
+    case HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES:
+    case HOLDFAST__REQUEST__BODY_LIST_SALE_CHANGES:
+    case HOLDFAST__REQUEST__BODY_LIST_MISSING:
+    case HOLDFAST__REQUEST__BODY_LIST_DRAW:
+    case HOLDFAST__REQUEST__BODY_LIST_SINKS:
+        return true;
+    default:
+        return false;
+    }
+}
+
 enum client_outcome client_call(struct client *c, struct client_call *req,
                                 const Holdfast__Request *request, uint64_t target,
                                 uint64_t deadline_ms, client_call_cb cb)
@@ -162,10 +180,10 @@ enum client_outcome client_call(struct client *c, struct client_call *req,
     need_engine();
     Holdfast__Response *response = arena_alloc(&arena, sizeof *response);
     holdfast__response__init(response);
-    /* There is only a state machine, so questions that need the node or PostgreSQL time out. */
-    if (request->min_index > engine_index(engine) ||
-        !views_answer(engine, request, response, &arena)) {
+    if (request->min_index > engine_index(engine) || needs_node(request)) {
         response->status = HOLDFAST__STATUS__STATUS_TIMEOUT;
+    } else {
+        CHECK(views_answer(engine, request, response, &arena));
     }
     /* What a real one has passed through. */
     size_t size = holdfast__response__get_packed_size(response);
