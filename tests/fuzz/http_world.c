@@ -10,6 +10,7 @@
 #include "engine/engine.h"
 #include "engine/state/status.h"
 #include "gateway/api/gateway.h"
+#include "gateway/api/monitor/board.h"
 #include "gateway/api/monitor/order_history.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/sales/rejections.h"
@@ -151,7 +152,6 @@ static bool needs_node(const Holdfast__Request *request)
 {
     switch ((int)request->body_case) {
     case HOLDFAST__REQUEST__BODY_NODE_STATUS:
-    case HOLDFAST__REQUEST__BODY_MOVE_LEADER:
     case HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY:
     case HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES:
     case HOLDFAST__REQUEST__BODY_LIST_SALE_CHANGES:
@@ -170,7 +170,8 @@ enum client_outcome client_call(struct client *c, struct client_call *req,
 {
     (void)c;
     CHECK(target == CLIENT_TARGET_LEADER || target == CLIENT_TARGET_ANY ||
-          target == CLIENT_TARGET_OLDER || target == NODE_ID);
+          target == CLIENT_TARGET_OLDER ||
+          (target == NODE_ID && request->body_case == HOLDFAST__REQUEST__BODY_NODE_STATUS));
     CHECK(deadline_ms >= memory_uv_now_ms);
     CHECK(holdfast__request__get_packed_size(request) < COMMAND_SIZE_MAX);
     http_world_reads++;
@@ -416,6 +417,15 @@ static void forget_cluster(struct gateway *g)
     g->hot_sales = hot_sales_create(g);
 }
 
+/* GET /v1/cluster shows this history, which grows with time even in a run without a state machine. */
+static void forget_order_history(struct gateway *g)
+{
+    board_destroy(g->board);
+    g->board = board_create(1, g);
+    g->stats = g->board->slots[0].stats;
+    memset(g->orders, 0, sizeof g->orders);
+}
+
 void http_world_run(const struct http_world_input *in, const void *data, size_t size,
                     struct text *answer)
 {
@@ -480,6 +490,7 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     CHECK(http_server_handshakes_waiting(&g->http) == 0);
     end_handles(g);
     arena_reset(&arena);
+    forget_order_history(g);
     if (engine != NULL) {
         char text[256];
         CHECK(engine_check(engine, text, sizeof text) == 0);
@@ -593,13 +604,15 @@ bool http_answer_next(struct str *text, struct http_answer *out)
     struct str length = field_of(out->head, "Content-Length: "),
                type = field_of(out->head, "Content-Type: ");
     unsigned long size = length.ptr != NULL ? strtoul(length.ptr, NULL, 10) : 0;
-    if (out->status == 200 && str_equal(type, STR_LITERAL("text/event-stream"))) {
-        size = rest.len; /* it ends with the connection */
+    /* No body of ours begins so: what does is the answer behind one to HEAD. */
+    bool absent = rest.len == 0 || (rest.len >= 9 && memcmp(rest.ptr, "HTTP/1.1 ", 9) == 0);
+    bool has_events = out->status == 200 && str_equal(type, STR_LITERAL("text/event-stream"));
+    if (has_events && length.ptr == NULL) {
+        CHECK(absent || holds(out->head, "\nConnection: close\r"));
+        size = rest.len;
     } else {
         CHECK(length.ptr != NULL || out->status == 100 || out->status == 204 || out->status == 304);
     }
-    /* No body of ours begins so: what does is the answer behind one to HEAD. */
-    bool absent = rest.len == 0 || (rest.len >= 9 && memcmp(rest.ptr, "HTTP/1.1 ", 9) == 0);
     if (!absent) {
         CHECK(size <= rest.len);
         out->body = (struct str){rest.ptr, (uint32_t)size};
