@@ -198,6 +198,17 @@ static size_t set_aside(struct connection *c)
     return size;
 }
 
+/* A stream notices only by reading that its caller has gone, and reading may have stopped before it opened. */
+static void watch_stream(struct connection *c)
+{
+    if (c->ended) {
+        connection_close(c, HTTP_END_CALLER);
+        return;
+    }
+    connection_resume(c);
+    connection_choose_wait(c);
+}
+
 static void write_cb(uv_write_t *request, int status)
 {
     struct connection *c = request->data;
@@ -218,8 +229,7 @@ static void write_cb(uv_write_t *request, int status)
         return;
     }
     if (c->state == CONNECTION_STREAMING) {
-        connection_choose_wait(
-            c); /* a stream is not flushed, which would end the wait for this write */
+        watch_stream(c); /* a stream is not flushed, which would end the wait for this write */
         return;
     }
     connection_mark_dirty(c);
@@ -414,6 +424,10 @@ static void connection_flush(struct connection *c)
     }
     if (c->http2 != NULL) {
         advance_http2(c);
+        return;
+    }
+    if (c->state == CONNECTION_STREAMING) {
+        watch_stream(c);
         return;
     }
     connection_feed_held(c);

@@ -233,6 +233,32 @@ def test_a_listener_comes_back(stage):
     assert stage.gateway.child.wait(PATIENCE_S) == 0
 
 
+def test_a_listener_leaves_before_the_stream_opens(stage):
+    slow = stage.request_bytes("GET", "/v1/order-requests/never?wait=1", None, stage.authorization("backend"))
+    with stage.connect("public") as wire:
+        wire.send(slow + stage.request_bytes("GET", PATH + "/events"))
+        wire.end()
+        wire.read()
+        wait_for_the_end_of_the_stream(stage, wire)
+
+
+def test_a_listener_leaves_a_full_pipeline(stage):
+    """The gateway has stopped reading from this connection when the stream opens."""
+    stage.restart("--pipeline-max", "1")
+    with stage.connect("public") as wire:
+        wire.send(stage.request_bytes("GET", PATH + "/events") + stage.request_bytes("GET", PATH))
+        wait("the stream is open", lambda: metric(stage, "holdfast_sale_listeners") == 1)
+        wire.end()
+        wait_for_the_end_of_the_stream(stage, wire)
+
+
+def wait_for_the_end_of_the_stream(stage, wire):
+    while b"event: sale" not in wire.buffer:
+        wire._more()
+    wait("the listener's place is free", lambda: metric(stage, "holdfast_sale_listeners") == 0)
+    wire.at_end()
+
+
 def test_too_many_listeners(stage):
     """Those that are put off keep nobody from listening later, whatever sales they asked for."""
     stage.restart("--connections-max", "8")
