@@ -100,7 +100,10 @@ async function upgrade({ checkout }: Purchase): Promise<void> {
     await shop.idle()
     for (const refund of checkout.paymentMade().refunds) refund.metadata = {}
     await shop.query("DELETE FROM checkout.refunds WHERE session_id = $1", checkout.id)
-    await shop.query("UPDATE checkout.sessions SET reported = NULL, unmarked_until = now() WHERE id = $1", checkout.id)
+    const upgraded = new Date()
+    await shop.query("UPDATE checkout.sessions SET reported = NULL, unmarked_until = $2 WHERE id = $1", checkout.id, upgraded)
+    // The next refund is dated by cluster time, which can be slightly behind, and must not seem older than the upgrade.
+    await until("cluster time to pass the upgrade", async () => new Date((await shop.admin.call("getTime")).time) > upgraded)
 }
 
 const win = ({ payment }: Paid) => payment.closeDispute(payment.disputes[0] ?? assert.fail("there is no dispute"), "won")
