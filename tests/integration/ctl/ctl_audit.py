@@ -192,6 +192,11 @@ class TheAudit(Case):
                 CLUSTER.sql(undo)
             self.green()
             return verdicts.get(("watermarks", "PostgreSQL"))
+
+        # These events follow the stock by ten seconds. They would advance the watermark after it was saved.
+        announced = "SELECT count(*) FROM holdfast.outbox WHERE type = 'stock.available'"
+        wait("both SKUs are announced", lambda: CLUSTER.sql(announced) == "2", every_s=0.1)
+        self.green()  # It waits for all watermarks.
         for sequence in ("0", "sequence + 1000000"):
             self.assertIs((verdict(sequence) or verdict(sequence))["ok"], False)
 
