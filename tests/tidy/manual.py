@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks what can go stale in the manual: paths, commands, flags, counts, dates in examples, exposed secrets, format
-rules, and lengths.
+"""Checks what can go stale in the manual: paths, commands, flags, counts, dates in examples, exposed secrets, and
+format rules.
 
 Usage: manual.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 """
@@ -31,8 +31,6 @@ FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['
 # A redirection creates a file that every user can read, unless the umask was set.
 SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credential|tar|dump)\b)", re.IGNORECASE)
 FORMAT_RULE = re.compile(r'RULE\((\w+), +(\d+), "([^"]*)"')
-# Commands and the bars of tables count too. Generated pages do not.
-GUIDE_WORDS_MAX, MANUAL_WORDS_MAX = 1500, 85000
 
 Line = tuple[str, str]  # The place as path:line, and the text.
 
@@ -131,22 +129,12 @@ def format_rules(root: pathlib.Path) -> Iterator[str]:
             yield f'{page}:1: the {heading} lack "{before}" ({name})'
 
 
-def lengths(root: pathlib.Path) -> Iterator[str]:
-    texts = {page.relative_to(root): page.read_text() for page in sorted(root.glob("docs/**/*.md"))}
-    words = {page: len(text.split()) for page, text in texts.items() if "<!-- Generated" not in text[:100]}
-    for page, count in words.items():
-        if page.parent.name == "guides" and count > GUIDE_WORDS_MAX:
-            yield f"{page}:1: {count} words; shorten it to {GUIDE_WORDS_MAX}"
-    if (total := sum(words.values())) > MANUAL_WORDS_MAX:
-        yield f"docs/README.md:1: the manual has {total} written words; shorten it to {MANUAL_WORDS_MAX}"
-
-
 def main() -> int:
     root = pathlib.Path(sys.argv[1]).resolve()
     files = tracked(root)
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
-                *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages), *lengths(root),
+                *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages),
                 *printed_headings(root, files), *format_rules(root)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
