@@ -24,7 +24,8 @@
     RULE(IDLE_MEMBERS_RETIRE,       7, "all users of an ended sale stay in memory while one of its orders does") \
     RULE(DRAW_LIST_IS_STORED,       7, "the entries of a draw leave memory without waiting until PostgreSQL has their list") \
     RULE(RESTORE_KEEPS_DECISIONS,   7, "a restore can refuse a late payment or an exchange that was accepted") \
-    RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised")
+    RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised") \
+    RULE(LEADERSHIPS_HAVE_IDS,      8, "a rolled-back cluster is recognised only by the numbers and contents of its events")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,
