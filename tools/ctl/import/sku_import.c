@@ -369,6 +369,17 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     return rv == CTL_OK ? apply(m, path) : rv;
 }
 
+/* A pipe has no modification time, and its export may take long. `now` is therefore the time before it is read. */
+static enum ctl_exit read_time_of_pipe(struct import *m, const char *path)
+{
+    struct stat file;
+    bool is_pipe = strcmp(path, "-") == 0 || (stat(path, &file) == 0 && S_ISFIFO(file.st_mode));
+    if (!is_pipe) {
+        return CTL_OK;
+    }
+    return ctl_resolve_time(m->ctl, ctl_value(m->ctl, "shipped-until"), &m->shipped_until_ms);
+}
+
 /* When the file was written, and until when sold units are no longer in a count: never later than that. */
 static enum ctl_exit read_times(struct import *m, const char *path)
 {
@@ -379,7 +390,7 @@ static enum ctl_exit read_times(struct import *m, const char *path)
                                  "stock, but this file has no stock column");
     }
     enum ctl_exit rv =
-        given->given ? ctl_resolve_time(m->ctl, given, &m->shipped_until_ms) : CTL_OK;
+        m->shipped_until_ms == 0 ? ctl_resolve_time(m->ctl, given, &m->shipped_until_ms) : CTL_OK;
     if (stat(path, &file) == 0 && S_ISREG(file.st_mode)) {
         m->written_ms = (int64_t)file.st_mtim.tv_sec * 1000 + file.st_mtim.tv_nsec / 1000000;
         m->shipped_until_ms =
@@ -451,6 +462,7 @@ enum ctl_exit sku_import(struct ctl *ctl)
     struct text data = TEXT_INIT, wrong = TEXT_INIT;
     struct import m = {.ctl = ctl};
     enum ctl_exit rv = check_columns(ctl);
+    rv = rv == CTL_OK ? read_time_of_pipe(&m, path) : rv;
     if (rv != CTL_OK) {
         return rv;
     }

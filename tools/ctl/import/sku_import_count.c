@@ -4,9 +4,8 @@
  *
  *     received = counted + sold units that are no longer part of the count
  *
- * which is the same whatever is ordered and paid meanwhile, and however often the file is imported. COMMAND_STOCK_COUNT
- * asks for the units that are still there instead: with it a payment between the file and its import would make a unit
- * that nobody has. So the difference is sent as an adjustment.
+ * which is the same whatever is ordered and paid meanwhile, and however often the file is imported. The difference is
+ * sent as an adjustment.
  *
  * holdfast knows nothing of shipping. The user says until when what was paid has left the count (--shipped-until), and
  * the orders say what was paid since. Without sold units, as before the first sale, nothing needs to be said.
@@ -93,6 +92,20 @@ static bool is_paid_after(const struct import *m, const Holdfast__Order *order, 
     return order->version <= PAID_VERSION || find_payment(m->ctl, order) > until_ms;
 }
 
+/* How many units of an order line are part of the SKU's `sold`, which was read before the order. If the order has changed
+ * in between, this errs on the high side, so that no unit counts as shipped that may be on the shelf. */
+static int64_t units_in_sold(const Holdfast__Order *order, const Holdfast__OrderLine *line,
+                             const struct known_sku *sku)
+{
+    if (order->changed_index <= sku->index) {
+        return order->status == ORDER_PAID ? (int64_t)line->quantity - line->refunded : 0;
+    }
+    /* The units of an exchange may have been sold to the order before it. */
+    bool was_only_paid =
+        order->version <= PAID_VERSION && order->paid_with == 0 && order->status == ORDER_PAID;
+    return was_only_paid ? 0 : line->quantity;
+}
+
 static void add_order(struct import *m, const Holdfast__Order *order)
 {
     bool is_after_file = m->written_ms != 0 && is_paid_after(m, order, m->written_ms);
@@ -101,14 +114,9 @@ static void add_order(struct import *m, const Holdfast__Order *order)
         struct known_share shares[SKU_PARTS_MAX];
         size_t count = known_skus_expand(&m->known, str_from(line->sku), shares);
         for (const struct known_share *s = shares; s < shares + count; s++) {
-            /* The figures of the SKU may be older than the payment: then they have not sold these units. They may have
-             * sold those of an exchange to the order before it. */
-            if (order->changed_index <= s->sku->index || order->version > PAID_VERSION ||
-                order->paid_with != 0) {
-                int64_t units = ((int64_t)line->quantity - line->refunded) * s->quantity;
-                m->unshipped[s->sku - m->known.skus] += units;
-                m->paid_after_file[s->sku - m->known.skus] += is_after_file ? units : 0;
-            }
+            int64_t units = units_in_sold(order, line, s->sku) * s->quantity;
+            m->unshipped[s->sku - m->known.skus] += units;
+            m->paid_after_file[s->sku - m->known.skus] += is_after_file ? units : 0;
         }
     }
 }
@@ -116,7 +124,7 @@ static void add_order(struct import *m, const Holdfast__Order *order)
 static enum ctl_exit read_orders(struct import *m)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
-    uint32_t paid = ORDER_PAID;
+    uint32_t statuses[] = {ORDER_PAID, ORDER_REFUNDED};
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list,
                                            CLIENT_TARGET_LEADER, .redacted = true}};
     int64_t longest_ms;
@@ -125,13 +133,14 @@ static enum ctl_exit read_orders(struct import *m)
         return rv;
     }
     list.archive = true;
-    list.statuses = &paid;
-    list.n_statuses = 1;
+    list.statuses = statuses;
+    list.n_statuses = ARRAY_COUNT(statuses);
     list.from_ms = m->shipped_until_ms > longest_ms ? m->shipped_until_ms - longest_ms : 1;
     while (ctl_next_page(m->ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Order *order = pages.items[i];
-            if (order->status == ORDER_PAID && is_paid_after(m, order, m->shipped_until_ms)) {
+            bool was_paid = order->status == ORDER_PAID || order->status == ORDER_REFUNDED;
+            if (was_paid && is_paid_after(m, order, m->shipped_until_ms)) {
                 add_order(m, order);
             }
         }
