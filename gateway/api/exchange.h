@@ -130,10 +130,11 @@ struct exchange {
     struct exchange_read read;
     struct author author;
     struct {
-        int64_t counted, unshipped, deducted;
+        int64_t counted, unshipped, sold, deducted;
+        unsigned earlier_totals; /* that a retry has submitted */
         struct str reason;
         struct held_back held;
-    } count;                 /* of a stock count: handlers/stock.c */
+    } count;                 /* of a stock count: handlers/stock_count.c */
     struct json_fault fault; /* the first in the body */
     char scope_text[SCOPE_SIZE_MAX + 1];
     struct {

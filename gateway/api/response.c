@@ -155,21 +155,28 @@ static bool etag_matches(void *ctx, struct str element)
 
 void response_make_tag(char tag[static RESPONSE_TAG_SIZE], uint64_t version, struct str body)
 {
-    char units[24] = "";
-    if ((version & COMMAND_IF_STOCK) != 0) {
-        snprintf(units, sizeof units, ".%llu", (unsigned long long)(version & COMMAND_IF_UNITS));
-    }
-    snprintf(tag, RESPONSE_TAG_SIZE, "\"%llu%s.%016llx\"",
-             (unsigned long long)command_if_definition(version), units,
+    snprintf(tag, RESPONSE_TAG_SIZE, "\"%llu.%016llx\"", (unsigned long long)version,
              (unsigned long long)XXH3_64bits(body.ptr, body.len));
+}
+
+static bool is_cached(const struct exchange *x, struct str tag)
+{
+    struct etag_search search = {tag, false};
+    http_field_list(&x->http.request, FIELD_IF_NONE_MATCH, etag_matches, &search);
+    return search.found;
 }
 
 void response_send_tagged(struct exchange *x, struct str tag)
 {
-    struct etag_search search = {tag, false};
     response_field(x, "ETag", tag);
-    http_field_list(&x->http.request, FIELD_IF_NONE_MATCH, etag_matches, &search);
-    response_send(x, search.found ? 304 : 200);
+    response_send(x, is_cached(x, tag) ? 304 : 200);
+}
+
+static void refuse_other_version(struct exchange *x, uint64_t version)
+{
+    struct reply stale = {.result = RESULT_STALE_VERSION, .version = version};
+    x->http.fields.size = 0; /* they are about the version that there is */
+    problem_send_reply(x, &stale);
 }
 
 void response_send_versioned(struct exchange *x, uint64_t version)
@@ -177,13 +184,30 @@ void response_send_versioned(struct exchange *x, uint64_t version)
     char tag[RESPONSE_TAG_SIZE];
     response_make_tag(tag, version, (struct str){x->http.body.data, (uint32_t)x->http.body.size});
     if (!is_asked_for(x, str_from(tag))) {
-        struct reply stale = {.result = RESULT_STALE_VERSION,
-                              .version = command_if_definition(version)};
-        x->http.fields.size = 0; /* they are about the version that there is */
-        problem_send_reply(x, &stale);
+        refuse_other_version(x, version);
         return;
     }
     response_send_tagged(x, str_from(tag));
+}
+
+void response_send_sku(struct exchange *x, const Holdfast__Sku *sku)
+{
+    uint64_t stock = command_if_stock(sku->version, sku->received);
+    unsigned long long version = command_if_definition(stock);
+    unsigned long long received = stock & COMMAND_IF_UNITS;
+    unsigned long long hash = XXH3_64bits(x->http.body.data, x->http.body.size);
+    char tag[2 * RESPONSE_TAG_SIZE];
+    char older[RESPONSE_TAG_SIZE]; /* as release 0.5.0 wrote it */
+    snprintf(tag, sizeof tag, "\"%llu.%llu.%lld.%016llx\"", version, received, (long long)sku->sold,
+             hash);
+    snprintf(older, sizeof older, "\"%llu.%llu.%016llx\"", version, received, hash);
+    if (!is_asked_for(x, str_from(tag)) && !is_asked_for(x, str_from(older))) {
+        refuse_other_version(x, version);
+        return;
+    }
+    /* A 304 must name the ETag that the cache has. */
+    bool has_only_older = is_cached(x, str_from(older)) && !is_cached(x, str_from(tag));
+    response_send_tagged(x, str_from(has_only_older ? older : tag));
 }
 
 /* ---- problems ---- */

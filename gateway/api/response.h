@@ -12,12 +12,14 @@ void response_send_forwarded(struct exchange *x, int status);
 void response_send_events(struct exchange *x);
 
 /* Sends a 200 with a strong ETag made of the version and a hash of the body, or 304 when the caller
- * has that already. version: that of a SKU names its units, too (command_if_stock). */
+ * has that already. */
 void response_send_versioned(struct exchange *x, uint64_t version);
 /* The two halves of it, for a body that many get. */
 #define RESPONSE_TAG_SIZE 64
 void response_make_tag(char tag[static RESPONSE_TAG_SIZE], uint64_t version, struct str body);
 void response_send_tagged(struct exchange *x, struct str tag);
+/* Like response_send_versioned, for the body of a SKU. Its ETag also has the received and sold units. */
+void response_send_sku(struct exchange *x, const Holdfast__Sku *sku);
 
 /* Problems. field: JSON pointer, "header:…", "path:…" or "query:…"; NULL for none. */
 void problem_send(struct exchange *x, enum problem p, const char *field, const char *detail);

@@ -282,6 +282,8 @@ SCHEMAS: dict[str, Schema] = {
     "Count": body({
         "counted!": field(UNITS, "the units on the shelf"),
         "unshipped": field(UNITS, "how many of the counted units are sold; default: all sold units"),
+        "sold": field(UNITS, "the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect "
+                             "the result"),
         "reason": REASON,
     }),
     "Counted": record({

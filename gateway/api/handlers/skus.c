@@ -13,7 +13,7 @@ static void got(struct exchange *x, const Holdfast__Response *r)
     struct json_writer w = json_writer_init(&x->http.body);
     json_record(&w, &record_sku, s, 0);
     response_field(x, "Cache-Control", STR_LITERAL("no-cache"));
-    response_send_versioned(x, command_if_stock(s->version, s->received));
+    response_send_sku(x, s);
 }
 
 void skus_get(struct exchange *x)

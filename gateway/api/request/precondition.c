@@ -177,3 +177,15 @@ void precondition_run(struct exchange *x)
         read_resource(x);
     }
 }
+
+int64_t precondition_sold(const struct exchange *x)
+{
+    return route_read_tags(x, FIELD_IF_MATCH, x->expected_version).sold;
+}
+
+int64_t precondition_received(const struct exchange *x)
+{
+    /* Refunds of oversold units can make it negative, and the ETag has only its low bits. */
+    int64_t units = (int64_t)(x->expected_version & COMMAND_IF_UNITS);
+    return units <= STOCK_MAX ? units : units - (int64_t)COMMAND_IF_UNITS - 1;
+}

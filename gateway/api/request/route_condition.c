@@ -1,8 +1,8 @@
 /* Owns: how preconditions are written (RFC 9110 §13): If-Match before If-None-Match, strong comparison for the first,
  * weak for the second. What they mean for each route that writes: precondition.c.
  *
- * An ETag is "VERSION" or "VERSION.HASH", and "VERSION.UNITS.HASH" of a SKU that has received so many units. A write
- * looks at the version only, and a change of stock at the units, too: the hash changes with each order.
+ * An ETag is "VERSION" or "VERSION.HASH". That of a SKU is "VERSION.RECEIVED.SOLD.HASH", without SOLD up to release 0.5.0.
+ * A write compares only the version, and a change of stock RECEIVED too: the rest changes with each order.
  *
  * Failure modes: malformed → 400; needed and missing → 428; not met, whatever the resource is like → 412. */
 #include "gateway/api/request/route_parts.h"
@@ -32,6 +32,15 @@ static uint64_t version_of(struct str opaque, bool of_stock)
     }
     bool has_units = of_stock && take_number(&opaque, &units) && opaque.len > 0;
     return has_units ? command_if_stock(version, (int64_t)units) : version;
+}
+
+/* "7.14.3.hash" → 3; -1: it has no such number. */
+static int64_t sold_of(struct str opaque)
+{
+    uint64_t version, received, sold;
+    bool has_sold = take_number(&opaque, &version) && take_number(&opaque, &received) &&
+                    take_number(&opaque, &sold) && opaque.len > 0;
+    return has_sold && sold <= STOCK_MAX ? (int64_t)sold : -1;
 }
 
 /* Takes W/ and the quotes away. False: this is no entity tag. */
@@ -72,13 +81,18 @@ static bool add_tag(void *ctx, struct str element)
         }
         t->found = t->found || found;
         t->found_strong = t->found_strong || (!weak && found);
+        int64_t sold = !weak && found ? sold_of(opaque) : -1;
+        if (sold >= 0 && (t->sold < 0 || sold < t->sold)) {
+            t->sold = sold;
+        }
     }
     return true;
 }
 
 struct route_tags route_read_tags(const struct exchange *x, enum http_field field, uint64_t present)
 {
-    struct route_tags t = {.present = present, .of_stock = x->route->subject == ABOUT_STOCK};
+    struct route_tags t = {
+        .present = present, .of_stock = x->route->subject == ABOUT_STOCK, .sold = -1};
     http_field_list(&x->http.request, field, add_tag, &t);
     t.malformed = t.malformed || (!t.given && x->http.request.fields[field].ptr != NULL);
     return t;

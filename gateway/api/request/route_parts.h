@@ -41,6 +41,7 @@ struct route_tags {
     unsigned versions;          /* how many different ones */
     uint64_t present;           /* to be looked for */
     bool found, found_strong;   /* …, by weak and by strong comparison */
+    int64_t sold;               /* the lowest in the strong ones that were found; -1: none */
 };
 struct route_tags route_read_tags(const struct exchange *x, enum http_field field,
                                   uint64_t present);

@@ -15,6 +15,9 @@ test('payment-platforms', find_program('python3'), args: [files('payment_platfor
 test('stock-ledger', find_program('python3'), args: [files('stock_ledger.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
+test('dated-counts', find_program('python3'), args: [files('dated_counts.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
+
 # One sale from draft to reopening.
 test('sales', find_program('python3'), args: [files('sales.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

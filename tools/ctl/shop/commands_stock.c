@@ -60,8 +60,11 @@ static const struct ctl_command rows[] = {
      "equal the available units, plus the reserved units, plus the sold units that have not\n"
      "been shipped. Any difference is added to or removed from the available units. The count\n"
      "is refused if it is lower than the number of units that orders hold. After a restore,\n"
-     "units that are held back for lost orders count as sold.",
-     "holdfastctl sku count phone-x 37 --unshipped 5\n"
+     "units that are held back for lost orders count as sold.\n"
+     "\n"
+     "While orders can be paid, give --sold with --unshipped. Otherwise, units that were paid\n"
+     "after you determined --unshipped count as shipped, and go on sale again.",
+     "holdfastctl sku count phone-x 37 --unshipped 5 --sold 20\n"
      "holdfastctl sku count phone-x 37 --reason 'yearly count'\n",
      OPERANDS(
        SKU_OPERAND,
@@ -70,6 +73,9 @@ static const struct ctl_command rows[] = {
      OPTIONS(
        {"unshipped", CTL_U64, "N",
         "how many of the counted units are sold but not shipped; default: all sold units",
+        .max = STOCK_MAX},
+       {"sold", CTL_U64, "N",
+        "the SKU's sold units at the time for which --unshipped is true; default: those of now",
         .max = STOCK_MAX},
        REASON_OPTION, YES_OPTION),
      .role = CTL_WRITER, .run = sku_count},

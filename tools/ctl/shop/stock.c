@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "proto/command/command.h"
+#include "proto/command/dated_count.h"
 #include "proto/credential.h"
 #include "proto/record/held_back.h"
 #include "tools/ctl/core/ctl.h"
@@ -64,9 +65,32 @@ static enum ctl_exit deduct_held_back(struct ctl *ctl, const char *id, struct co
     return rv;
 }
 
+static enum ctl_exit refuse_unshipped(struct ctl *ctl, const char *id, int64_t sold)
+{
+    ctl_print_problem(ctl, PROBLEM_INVALID_REQUEST);
+    ctl_say("--unshipped %" PRIu64 " is too high: only %" PRId64 " units of %s are sold",
+            ctl_value(ctl, "unshipped")->u64, sold, id);
+    ctl_hint("holdfastctl sku get %s", shell_word(id));
+    return CTL_REFUSED;
+}
+
+/* The units that an undated count adds may be those of orders that it did not know. */
+static void warn_if_undated(const struct command *count, const struct reply *reply)
+{
+    int64_t unshipped = count->stock_count.unshipped;
+    if (unshipped >= 0 && reply->sold > unshipped && reply->amount > 0) {
+        ctl_say(
+            "warning: the count raised the stock by %" PRId64
+            ". If orders were paid after you determined --unshipped, their units are on sale again",
+            reply->amount);
+        ctl_hint("the same count with --sold N, where N is the SKU's sold units at that time");
+    }
+}
+
 enum ctl_exit sku_count(struct ctl *ctl)
 {
     const struct ctl_value *unshipped = ctl_value(ctl, "unshipped");
+    const struct ctl_value *sold_then = ctl_value(ctl, "sold");
     const char *id = ctl_text(ctl, "SKU");
     struct command command = {.kind = COMMAND_STOCK_COUNT};
     command.stock_count.sku = str_from(id);
@@ -76,6 +100,10 @@ enum ctl_exit sku_count(struct ctl *ctl)
     struct reply reply;
     int64_t held;
     enum ctl_exit rv = deduct_held_back(ctl, id, &command, &held);
+    if (rv == CTL_OK && sold_then->given &&
+        !dated_count_set_sold(&command, (int64_t)sold_then->u64)) {
+        return refuse_unshipped(ctl, id, (int64_t)sold_then->u64 + held);
+    }
     rv = rv == CTL_OK ? stock_confirm_command(ctl, &command) : rv;
     if (rv != CTL_OK) {
         return rv;
@@ -83,13 +111,14 @@ enum ctl_exit sku_count(struct ctl *ctl)
     rv = ctl_submit_unless(ctl, &command, &reply, RESULT_INVALID);
     if (rv == CTL_OK) {
         sku_print_reply(ctl, id, &reply, NULL);
+        warn_if_undated(&command, &reply);
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INVALID) {
-        ctl_print_problem(ctl, PROBLEM_INVALID_REQUEST);
-        ctl_say("--unshipped %" PRIu64 " is too high: only %" PRId64 " units of %s are sold",
-                unshipped->u64, reply.sold + held, id);
-        ctl_hint("holdfastctl sku get %s", shell_word(id));
+        return refuse_unshipped(ctl, id, reply.sold + held);
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INSUFFICIENT_STOCK) {
         int64_t sold = unshipped->given ? (int64_t)unshipped->u64 : reply.sold + held;
+        if (unshipped->given && sold_then->given) {
+            sold += reply.sold - (int64_t)sold_then->u64; /* paid since the count */
+        }
         int64_t promised = reply.reserved + sold;
         ctl_say("the count must be at least %" PRId64 ": %" PRId64
                 " units are reserved and %" PRId64 " are %s",

@@ -1100,8 +1100,16 @@ export interface paths {
         put?: never;
         /**
          * Report a stock count
-         * @description To count a shelf while a sale is running, get the SKU, count the units, and send the count with the SKU's ETag in
-         *     `If-Match`. The request is refused if someone has changed the SKU's stock or definition in the meantime. Orders,
+         * @description To count a shelf while orders arrive (docs/guides/warehouse.md), get the SKU, count the units,
+         *     and send the count with the SKU's `sold`, and with its ETag in `If-Match`. The SKU's `received` becomes
+         *     `counted + sold - unshipped`, whatever was ordered in the meantime.
+         *
+         *     With only the ETag, the count may date from any time between that `GET` and this request. Of the changes that are
+         *     possible in this period, the one nearest to zero is applied, so orders can hide a loss. If a refund or more than 1,000
+         *     sold units lie between such a count and its retry, the retry can get `IDEMPOTENCY_KEY_REUSED`, and changes nothing.
+         *     **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
+         *
+         *     With `If-Match`, the request is refused if the SKU's `received` or definition has changed in the meantime. Orders,
          *     payments and cancellations do not count as such changes. The same applies to adjustments and write-offs.
          *
          *     Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
@@ -1819,6 +1827,11 @@ export interface components {
              * @description how many of the counted units are sold; default: all sold units
              */
             unshipped?: number;
+            /**
+             * Format: int64
+             * @description the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect the result
+             */
+            sold?: number;
             /** @description why you make this change, as free text */
             reason?: string;
         };
