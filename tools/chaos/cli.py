@@ -325,8 +325,11 @@ def do_run(values):
     plan = s.plan(values.seed, values.time, values.workload, set(kinds))
     asked = None if s.options is None else set(faults.KINDS) if s.options.kinds == "all" else set(s.options.kinds)
     need_libraries(asked or set(), missing)
-    result = conduct(plan, new_directory(values, "run"), values, values.keep,
-                     [f"{k}: {missing[k]}" for k in sorted(missing) if asked and k in asked])
+    left_out = [f"{k}: {missing[k]}" for k in sorted(missing) if asked and k in asked]
+    if values.time is not None:
+        kept = len(s.base.stretched(values.time).schedule)
+        left_out += [f"{e.text()}: too late for --time {duration_text(values.time)}" for e in s.base.schedule[kept:]]
+    result = conduct(plan, new_directory(values, "run"), values, values.keep, left_out)
     tell(result, values)
     return result.status
 
@@ -366,7 +369,8 @@ def read_run(directory, with_history=False):
 def do_check(values):
     run = read_run(values.DIR, with_history=True)
     verdict = conductor.judge_directory(values.DIR, run.get("problems", []))
-    show(values, verdict, [*verdict_lines(verdict), "good" if verdict["ok"] else "not good"])
+    show(values, verdict, [*verdict_lines(verdict), "good" if verdict["ok"] else "not good",
+                           *(f"left out: {text}" for text in run.get("left_out", []))])
     return VIOLATION if verdict["failed"] else OK if verdict["ok"] else UNKNOWN
 
 

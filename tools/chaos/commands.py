@@ -101,7 +101,7 @@ COMMANDS = (
             "\n"
             "If the target is a role (leader, follower, any, majority or all), it is resolved when the fault\n"
             "is injected. The output names the selected target.",
-            "holdfast-chaos inject pause leader\nholdfast-chaos inject partition n1 mode=isolate\n"
+            "holdfast-chaos inject pause leader\nholdfast-chaos inject partition n1 shape=isolate\n"
             "holdfast-chaos inject kill any --for 3s\n",
             (Parameter("KIND", "fault kind"),
              Parameter("TARGET", "leader, follower, any, majority, all, pg, gateway, relay, receiver, n1, n2, …"),
@@ -194,7 +194,7 @@ COMMANDS = (
             "are the same, and the faults are scheduled at the same millisecond. The result can still differ,\n"
             "because the timing of the machine varies.",
             "holdfast-chaos replay /tmp/run-7 --out /tmp/run-7-again\n",
-            (RUN, OUT, Parameter("--times", "number of runs; results go to OUT-1, OUT-2, …", "N", "1", "count"))),
+            (RUN, OUT, Parameter("--times", "number of runs; results go to OUT/1, OUT/2, …", "N", "1", "count"))),
     Command("failpoints", "List the failpoints of a node and their hit counts",
             "Lists the failpoints of a process in the cluster that `up` started. The programs must be built\n"
             "with -Dfailpoints=true.\n"

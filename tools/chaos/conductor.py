@@ -10,7 +10,7 @@ refuses: to leave anything behind: whatever breaks, also Ctrl-C, the faults are 
 the cluster is taken down, and what was written is checked and reported.
 
 Faults are injected and healed one after the other by the main thread; a slow one delays the next, and the history has
-the true times. A fault that cannot be done at its moment (a role nobody has) is left out with a note in the history.
+the true times. A fault that cannot be done at its moment (a role nobody has) is left out, and the report says so.
 """
 import dataclasses
 import datetime
@@ -73,9 +73,10 @@ class Conductor:
         self.command = command
         self.stand = self.load = self.history = None
         self.problems = []      # what the run itself found
-        self.left_out = list(left_out)  # texts: what the plan's maker had to do without, for want of root or programs
+        self.left_out = list(left_out)  # texts: what was asked for and not done, and why
         self.injected = []      # [fault, event], active
         self.healed = {}        # name of a part -> when it was last a victim
+        self.tried = []         # events of the schedule whose turn has come
         self.count = 0
         self.phase, self.phase_begun, self.phases = "setup", time.monotonic(), {}
         self.leader = None
@@ -169,10 +170,8 @@ class Conductor:
         actions = sorted([(e.at_s, 1, i, e) for i, e in enumerate(self.schedule)] +
                          [(e.at_s + e.for_s, 0, i, e) for i, e in enumerate(self.schedule) if e.for_s is not None],
                          key=lambda a: a[:3])
-        for number, (at_s, begins, _, event) in enumerate(actions):
+        for at_s, begins, _, event in actions:
             if max(at_s, self.elapsed()) > self.plan.time_s:  # a slow fault may have taken the time of those after it
-                late = [e.text() for _, starts, _, e in actions[number:] if starts]
-                self.note("left out because the run's time is up: " + ("; ".join(late) or "nothing"))
                 break
             self.wait_until(at_s)
             self.guarded("revive", self.revive)
@@ -184,6 +183,9 @@ class Conductor:
     def end(self, watcher):
         """Heal, settle, collect, take down. Nothing of this may be skipped because something else failed."""
         if self.load_begun is not None:
+            for event in self.schedule:
+                if not any(event is tried for tried in self.tried):
+                    self.leave_out(f"{event.text()}: the run ended before its turn")
             self.guarded("heal", self.heal_all)
             if not self.interrupted:
                 self.guarded("ready after the heal", self.mend)
@@ -232,8 +234,6 @@ class Conductor:
             return commands.UNKNOWN, "interrupted"
         if not result.verdict["ok"]:
             return commands.UNKNOWN, "; ".join(n for c in result.verdict["checkers"] if c["ok"] is None for n in c["notes"])
-        if self.schedule and not self.count:
-            return commands.UNKNOWN, "none of its faults was injected"
         return commands.OK, ""
 
     # ---- faults ----
@@ -241,6 +241,7 @@ class Conductor:
     def inject(self, event):
         fault = faults.make(self.stand, event.kind, **event.parameters)
         entry = (fault, event)
+        self.tried.append(event)
 
         def before(_):
             """Victims are known, nothing is done."""
@@ -253,16 +254,20 @@ class Conductor:
             fault.inject(event.target, before)
             self.count += 1
         except (faults.LeftOut, ValueError) as e:
-            self.note(f"left out: {event.text()}: {e}")
-            self.progress.say(f"left out: {event.text()}: {e}")
+            self.leave_out(f"{event.text()}: {e}")
         except Exception as e:  # inject() has healed what it had begun
             self.problem(f"{event.text()}: could not be injected: {type(e).__name__}: {e}")
         if fault.id is None and entry in self.injected:
             self.injected.remove(entry)
-            self.record(fault, "end")
+            self.record(fault, "end", left_out=True)
 
-    def record(self, fault, phase):
-        line = fault.event(phase)
+    def leave_out(self, text: str) -> None:
+        self.left_out.append(text)
+        self.note(f"left out: {text}")
+        self.progress.say(f"left out: {text}")
+
+    def record(self, fault, phase, **more):
+        line = {**fault.event(phase), **more}
         line.pop("ev")
         self.history.fault(line.pop("kind"), line.pop("target"), line.pop("phase"), **line)
 
@@ -415,7 +420,7 @@ class Conductor:
     def ended(self, how):
         path = self.out / "run.json"
         value = json.loads(path.read_text()) if path.exists() else {"format": FORMAT, "plan": self.plan.to_json()}
-        value.update(ended=how, faults_injected=self.count, problems=self.problems,
+        value.update(ended=how, faults_injected=self.count, problems=self.problems, left_out=self.left_out,
                      phases_s=self.phases, seconds=round(time.monotonic() - self.begun, 1))
         write_json(path, value)
 
@@ -453,9 +458,14 @@ def read_run(directory):
 def judge_directory(out, problems=()):
     """All checkers, and what the run itself saw (kept in run.json); verdict.json as a dict."""
     verdict = check.run(out).as_dict()
-    verdict["checkers"].insert(0, {"checker": "run", "ok": not problems, "looked_at": 1, "seconds": 0.0,
-                                   "problems": list(problems)[:50], "problems_count": len(problems), "notes": []})
-    verdict["ok"] = verdict["ok"] and not problems
+    run = json.loads((out / "run.json").read_text())
+    own = {"checker": "run", "ok": not problems, "looked_at": 1, "seconds": 0.0,
+           "problems": list(problems)[:50], "problems_count": len(problems), "notes": []}
+    if not problems and run.get("schedule") and run.get("faults_injected") == 0:
+        own.update(ok=None, notes=["none of its faults was injected"])
+    verdict["checkers"].insert(0, own)
+    if verdict["ok"] is not False and not own["ok"]:
+        verdict["ok"] = own["ok"]
     verdict["failed"] = [c["checker"] for c in verdict["checkers"] if c["ok"] is False]
     write_json(out / "verdict.json", verdict)
     return verdict

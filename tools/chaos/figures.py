@@ -18,8 +18,13 @@ def percentile(values, share):
     return values[min(len(values) - 1, int(share * len(values)))]
 
 
+def due(call):
+    """When it should have begun. A call that waited for its turn during a fault belongs to that fault."""
+    return call.t - call.get("late_ns", 0)
+
+
 def latency_ms(call):
-    return (call.t_ret - call.t + call.get("late_ns", 0)) / 1e6
+    return (call.t_ret - due(call)) / 1e6
 
 
 def answered_writes(past):
@@ -49,10 +54,10 @@ def per_bucket(past, step_s):
 
 
 def latency_buckets(past, step_s):
-    """(p50, p99) ms of the writes called in each bucket; None where there are none."""
+    """(p50, p99) ms of the writes that were due in each bucket; None where there are none."""
     buckets = collections.defaultdict(list)
     for c in answered_writes(past):
-        buckets[int(c.t / 1e9 / step_s)].append(latency_ms(c))
+        buckets[int(due(c) / 1e9 / step_s)].append(latency_ms(c))
     count = int(past.end / 1e9 / step_s) + 1
     return [None if n not in buckets else (percentile(sorted(buckets[n]), 0.5), percentile(sorted(buckets[n]), 0.99))
             for n in range(count)]
@@ -73,6 +78,7 @@ def counts(past):
         ops[c.op] += 1
         if c.status == "refused":
             reasons[c.code if c.index is not None else f"{c.code or 'no answer'} (nothing happened)"] += 1
+    out["never_sent"] = sum(note.get("never_sent", 0) for note in past.notes)
     out["refused_by_reason"] = dict(reasons.most_common())
     out["by_operation"] = dict(ops.most_common())
     return out
@@ -90,17 +96,22 @@ def faults(past):
     """Each fault: when, how latency was before, during and after it, the longest gap from its start until
     AROUND_S after its end, and how long after its end the first acknowledgement came."""
     writes = answered_writes(past)
-    calls = sorted(writes, key=lambda c: c.t)
-    starts, returns = [c.t for c in calls], [c.t_ret for c in writes]
+    calls = sorted(writes, key=due)
+    starts, returns = [due(c) for c in calls], [c.t_ret for c in writes]
+    _, load_end = load_span(past)
 
     def between(a, b):
         return summary(latency_ms(c) for c in calls[bisect.bisect_left(starts, a):bisect.bisect_left(starts, b)])
     out = []
     for band in past.faults:
+        if band.left_out:
+            continue
         end = band.end if band.end is not None else past.end
         around = int(AROUND_S * 1e9)
         first = bisect.bisect_right(returns, end)
         inside = [band.start, *returns[bisect.bisect_left(returns, band.start):bisect.bisect_right(returns, end + around)]]
+        if (last := min(end + around, load_end)) > inside[-1]:  # The last gap may not have ended by then.
+            inside.append(last)
         gap = max((b - a for a, b in zip(inside, inside[1:])), default=None)
         out.append({
             "kind": band.kind, "target": str(band.target), "at_s": round(band.start / 1e9, 3),

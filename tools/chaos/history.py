@@ -146,12 +146,13 @@ class Call:
 
 
 class Band:
-    """A fault, from start to end (None: never healed)."""
-    __slots__ = ("kind", "target", "start", "end", "fields")
+    """A fault, from start to end (None: never healed). left_out: its injection began, but was abandoned."""
+    __slots__ = ("kind", "target", "start", "end", "fields", "left_out")
 
     def __init__(self, line):
         self.kind, self.target, self.start, self.end, self.fields = \
             line["kind"], line["target"], line["t"], None, line
+        self.left_out = False
 
 
 class History:
@@ -187,7 +188,8 @@ def parse(lines):
                 past.faults.append(band)
                 open_faults.setdefault(name, []).append(band)
             elif open_faults.get(name):
-                open_faults[name].pop().end = t
+                band = open_faults[name].pop()
+                band.end, band.left_out = t, line.get("left_out", False)
             else:
                 raise ValueError(f"the end of a fault that never began: {name}")
         elif ev == "note":

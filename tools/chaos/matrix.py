@@ -219,6 +219,8 @@ class Summary:
         for r in self.rows:
             lines.append(f"| {r['name']} | {r['verdict']} | {r.get('seed', '')} | {r['calls']} | {r.get('retries', '')} | "
                          f"{r['faults']} | {r['seconds']:g} | {r['why']} |")
+        if skipped := [f"- {r['name']}: {text}" for r in self.rows for text in r["left_out"]]:
+            lines += ["", "## Left out", "", *skipped]
         return "\n".join(lines) + "\n"
 
     def grid(self):

@@ -60,6 +60,10 @@ def headline(r):
     word = {True: "good", False: "FAILED: " + ", ".join(r["failed"]),
             None: "no verdict: " + (", ".join(c["checker"] for c in r["checkers"] if c["ok"] is None) or "nothing")
                   + " could not look"}[r["verdict"]]
+    if r["run"].get("ended") == "interrupted":
+        word += " (interrupted)"
+    if r["left_out"]:
+        word += f", with {len(r['left_out'])} left out"
     return word
 
 
@@ -89,7 +93,8 @@ def markdown(r):
                     *k["problems"], "```"]
     out += ["", "## Faults", ""]
     if r["faults"]:
-        out += ["Write latency is p50 / p99 in ms, for the 5 s before a fault, during it, and the 5 s after it. The gap is the "
+        out += ["Write latency is p50 / p99 in ms, for the 5 s before a fault, during it, and the 5 s after it. A write counts "
+                "where it was due, even if its client could only send it later. The gap is the "
                 "longest time without an acknowledgement between the start of the fault and 5 s after its end.", "",
                 "| at, s | fault | target | for, s | before | during | after | gap, s | first answer after heal, s |",
                 "|---:|---|---|---:|---:|---:|---:|---:|---:|"]
@@ -105,6 +110,9 @@ def markdown(r):
             f"{c['asked']} calls in {c['attempts']} attempts ({c['reads']} reads): {c['ok']} ok, {c['refused']} refused, "
             f"{c['unknown']} unknown, {c['open']} never returned. Unknown at first and resolved by a retry: "
             f"{c['in_doubt_then_settled']}; retried: {c['asked_again']}; replayed responses: {c['replayed']}.", ""]
+    if c["never_sent"]:
+        out += [f"Another {c['never_sent']} calls were due but never sent, because the clients had fallen behind their rate. "
+                "The latencies do not include them.", ""]
     if c["refused_by_reason"]:
         out += ["| refused | calls |", "|---|---:|", *(f"| {k} | {v} |" for k, v in c["refused_by_reason"].items()), ""]
     out += ["| operation | calls |", "|---|---:|", *(f"| {k} | {v} |" for k, v in c["by_operation"].items()), "",

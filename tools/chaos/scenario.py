@@ -10,11 +10,11 @@
     relays = 1                           # they deliver events to a receiver of the tool's own
     node-options = --checkpoint-interval 1s
     [workload]
-    name = rush                          # the rest are options of the workload
+    name = orders-hot                    # the rest are options of the workload
     clients = 8
     [faults]
     at 5s inject kill leader for 3s      # for TIME: healed then; without: at the end, or by a heal line
-    at 9s inject partition any mode=isolate
+    at 9s inject partition any shape=isolate
     at 12s heal partition                # or: heal all
     [nemesis]                            # instead of, or beside, the lines above: faults from the seed
     kinds = kill pause partition         # or: all
@@ -266,7 +266,7 @@ class _Reader:
 
 
 def parameters(words):
-    """["mode=isolate", "p=0.2"] → {"mode": "isolate", "p": 0.2}."""
+    """["shape=isolate", "p=0.2"] → {"shape": "isolate", "p": 0.2}."""
     out = {}
     for word in words:
         name, equals, value = word.partition("=")

@@ -115,7 +115,8 @@ def _faults(c, past, y):
     """Rows of faults. Returns (y after them, [(band, color)])."""
     kinds, colored, end_s = {}, [], past.end / 1e9
     for band in past.faults:
-        kinds.setdefault(band.kind, []).append(band)
+        if not band.left_out:
+            kinds.setdefault(band.kind, []).append(band)
     for n, (kind, bands) in enumerate(kinds.items()):
         color = FAULT_COLORS[n % len(FAULT_COLORS)]
         placed, rows = _rows_of(bands, end_s, c)

@@ -78,6 +78,7 @@ class Workload:
         self.cluster, self.options, self.history = cluster, options, history
         self.lock = threading.Lock()
         self.stopping = threading.Event()    # no new calls
+        self.stopped_at = 0.0
         self.giving_up = threading.Event()   # no new attempts
         self.orders = collections.deque(maxlen=ORDERS_KEPT)  # dicts: id, sale, amount, pay_by_ms, user
         self.late = collections.deque(maxlen=ORDERS_KEPT)    # (moment, order): to be paid after its time
@@ -138,6 +139,7 @@ class Workload:
 
     def stop(self):
         """No new calls. Returns at once; calls in doubt are still asked again."""
+        self.stopped_at = self.stopped_at or time.monotonic()
         self.stopping.set()
 
     def settle(self, timeout_s=60):
@@ -263,6 +265,8 @@ class Client:
             self.step(late_ns)
             if not period and options.pause_s and w.stopping.wait(options.pause_s):
                 break
+        if period and (behind := int((w.stopped_at - due) / period)) > 0:
+            w.history.note(f"client {self.number} was {behind} calls behind its rate", never_sent=behind)
 
     def step(self, late_ns=None):
         more = {} if late_ns is None else {"late_ns": late_ns}

@@ -189,6 +189,19 @@ class Runs(Tool):
         (out / "history.jsonl").write_text("\n".join(lines) + "\n")
         self.run_tool("check", out, status=1)
 
+    def test_the_report_names_what_was_skipped(self):
+        """A single node has no follower."""
+        head = SHORT.partition("at 1s")[0].replace("postgres = no", "postgres = no\nnodes = 1")
+        for first, status, headline in (("at 0s inject pause n1 for 200ms\n", 0, "good"), ("", 5, "no verdict")):
+            out = self.folder / str(status)
+            self.scenario.write_text(head + first + "at 1s inject kill follower\nat 4s inject kill n1\n")
+            ran = self.run_tool("run", self.scenario, "--time", "3s", "--out", out, status=status)
+            report = (out / "report.md").read_text()
+            self.assertRegex(report.splitlines()[0], f": {headline}.*, with 2 left out")
+            for text in (ran.stdout, report, self.run_tool("check", out, status=status).stdout):
+                self.assertIn("at 1s inject kill follower: ", text)
+                self.assertIn("at 4s inject kill n1: too late for --time 3s", text)
+
     def test_without_the_libraries(self):
         """Their faults fail the run. Faults that are unavailable for another reason are left out."""
         installed = self.folder / "usr"

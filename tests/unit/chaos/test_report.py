@@ -37,6 +37,11 @@ def call(number, t, ret, **more):
             {"id": number, "ev": "ret", "t": int(ret * S), "status": "ok", "code": "OK", "attempts": 1, "index": number, **more}]
 
 
+def fault_lines(start_s, end_s, **more):
+    band = {"ev": "fault", "kind": "slow-disk", "target": "n1"}
+    return [{**band, "t": int(start_s * S), "phase": "start"}, {**band, "t": int(end_s * S), "phase": "end", **more}]
+
+
 def texts(svg):
     """(left, top, right, bottom, text) of each text of the picture, by what its characters take at most."""
     out = []
@@ -68,6 +73,20 @@ class Figures(unittest.TestCase):
         self.assertAlmostEqual(4000, fault["during_ms"]["p99"])
         self.assertAlmostEqual(1500, fault["after_ms"]["max"])  # waiting for one's turn counts
         self.assertAlmostEqual(4.9, figures.longest_gap(past)["s"])
+
+    def test_a_call_that_waited_for_its_turn_belongs_to_the_fault(self):
+        lines = call(1, 1, 1.1) + call(2, 10, 10.1, call={"late_ns": 8 * S}) + call(3, 11, 11.1) + fault_lines(0.5, 9)
+        past = history.parse(lines)
+        fault, = figures.faults(past)
+        self.assertEqual((8100, 100), (fault["during_ms"]["max"], fault["after_ms"]["max"]))
+        self.assertEqual((8100, 8100), figures.latency_buckets(past, 1)[2])
+
+    def test_a_gap_that_outlasts_the_fault(self):
+        fault, = figures.faults(history.parse(call(1, 0.5, 1) + call(2, 1, 30) + call(3, 30, 31) + fault_lines(0.5, 9)))
+        self.assertEqual(13, fault["longest_gap_s"])
+
+    def test_an_abandoned_injection_is_no_fault(self):
+        self.assertEqual([], figures.faults(history.parse(call(1, 1, 2) + fault_lines(1, 2, left_out=True))))
 
 
 class Picture(unittest.TestCase):

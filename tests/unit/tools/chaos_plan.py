@@ -15,6 +15,7 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / "tools" / name) for name in ("chaos", "local")]
 
 import arguments  # noqa: E402
+import cli  # noqa: E402
 import commands  # noqa: E402
 import faults  # noqa: E402
 import matrix  # noqa: E402
@@ -107,6 +108,20 @@ class CommandLine(unittest.TestCase):
             text = pages.help(c.name)
             for p in c.parameters:
                 self.assertIn(p.name, text)
+
+    def test_examples_name_faults_scenarios_and_workloads_that_exist(self):
+        for line in (line for c in commands.COMMANDS for line in c.examples.splitlines()):
+            command, values = arguments.parse(line.replace("'", "").split()[1:])
+            if command.name == "inject":
+                cli.check_fault(values.KIND, values.TARGET, values.PARAMETER)
+            elif command.name == "run" and not values.SCENARIO.endswith(scenario.SUFFIX):
+                scenario.find(values.SCENARIO)
+            elif command.name == "matrix":
+                matrix.only(matrix.combinations(), values.only)
+        for text, end in ((scenario.__doc__, "[disaster]"), ((ROOT / "tools/chaos/README.md").read_text(), "```")):
+            example = text[text.index("[scenario]"):].partition(end)[0]
+            plan = scenario.parse(example, "example", "example", nemesis.complain).plan(1)
+            cli.check_workload(plan.workload, plan.workload_options)
 
     def test_help_fits_a_terminal(self):
         for topic in ["", *[c.name for c in commands.COMMANDS]]:
