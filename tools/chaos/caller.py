@@ -40,6 +40,7 @@ class Request(typing.NamedTuple):
     body: bytes       # JSON; None: none
     who: str          # whose API key it has, or user:ID; an admin's goes to the admin listener. None: a signed payment event
     key: str          # Idempotency-Key; None: none. Of a payment event: its id
+    etag: str | None = None  # for If-Match
 
 
 # op -> who, method, path, and the call's fields (history.py lists them) that make the body; None: it has none.
@@ -58,6 +59,7 @@ ROUTES = {
     "lease_renew": ("backend", "POST", "/v1/leases/{name}/renew", ("owner", "token", "ttl_ms")),
     "lease_release": ("backend", "DELETE", "/v1/leases/{name}?owner={owner}&fencing_token={token}", None),
     "adjust": ("admin", "POST", "/v1/skus/{sku}/adjustments", ("delta",)),
+    "count": ("admin", "POST", "/v1/skus/{sku}/count", ("counted", "unshipped", "sold")),
     "sku_put": ("admin", "PUT", "/v1/skus/{sku}", ("title", "parts")),
     "sale_put": ("admin", "PUT", "/v1/sales/{sale}", ()),
     "sale_pause": ("admin", "POST", "/v1/sales/{sale}/pause", None),
@@ -87,13 +89,13 @@ def request(call):
     elif op in EVENTS:
         body["type"] = "payment.failed" if call.get("failed") else EVENTS[op]
     return Request(method, path, None if body is None else json.dumps(body, separators=(",", ":")).encode(), who,
-                   call.get("key"))
+                   call.get("key"), call.get("etag"))
 
 
 def witness_sku(call, order_skus, body):
     """Whose stock Holdfast-Stock tells: the command's SKU, or that of the first line of its order; of an order
     that found a line sold out, that line's. An exchange tells that of its new lines, once it has looked at them."""
-    if call["op"] == "adjust":
+    if call["op"] in ("adjust", "count"):
         return call["sku"]
     if call["op"] == "exchange" and body.get("code") == "ORDER_NOT_EXCHANGEABLE":
         return None  # it depends on the reason
@@ -125,6 +127,8 @@ def fields_of(call, headers, body, order_skus):
     """What the answer says, in the words of a history. Raises KeyError or ValueError when it is not what
     docs/reference/http-api.md promises."""
     out, op = {}, call["op"]
+    if op == "count" and "code" in body:
+        return out  # The gateway may refuse it without a command, so it has no place in the log.
     if headers.get("idempotency-replayed") == "true":
         out["replayed"] = True
         out["reply_index"] = int(headers[INDEX])
@@ -165,6 +169,10 @@ def fields_of(call, headers, body, order_skus):
     elif op == "read_sku":
         out["stock"] = {body["id"]: [body["available"], body["reserved"], body["sold"]]}
         out["received"] = body["received"]
+        if call.get("with_etag"):
+            out["etag"] = headers["etag"]
+    elif op == "count":
+        out["change"] = body["change"]
     elif op == "read_order":
         out.update(state=body["status"], version=body["version"], changed_index=body["changed_index"])
     elif op in ("sku_put", "sale_put"):
@@ -213,6 +221,8 @@ class Caller:
         headers.update(stage.authorization(r.who))
         if r.key is not None:
             headers["Idempotency-Key"] = f'"{r.key}"'
+        if r.etag is not None:
+            headers["If-Match"] = r.etag
         if r.method == "PUT":
             headers["If-None-Match"] = "*"  # what we put, we create
         return headers

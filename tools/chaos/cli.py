@@ -141,6 +141,8 @@ def tell(result, values):
 def verdict_lines(verdict):
     for c in verdict["checkers"]:
         word = {True: "ok", False: "FAILED", None: "nothing to do"}[c["ok"]]
+        if c["ok"] and not c.get("applies", True):
+            word = "-"
         yield f"{c['checker']:14} {word:12} looked at {c.get('looked_at', 0)}  {'; '.join(c.get('notes', []))}".rstrip()
         for problem in c.get("problems", [])[:10]:
             yield "    " + problem.replace("\n", "\n    ")
@@ -164,7 +166,7 @@ def do_up(values):
     with stop_at((ValueError, faults.LeftOut), REFUSED, f"holdfast-chaos down --dir {directory}"):
         stand = Stand(values.build, directory, nodes=values.nodes, gateways=values.gateways, keep=True,
                       postgres=database, standby=database, relays=int(database), network="auto", own_disks="auto",
-                      node_options=values.node_option)
+                      node_options=values.node_option, log_pipes=True, pg_proxies=True)
     with stop_at(Exception, ENVIRONMENT, what="the cluster did not start"):
         stand.up()
     return do_status(values)
@@ -323,7 +325,7 @@ def do_run(values):
     need_build(values)
     kinds, missing = nemesis.here(values.build)
     plan = s.plan(values.seed, values.time, values.workload, set(kinds))
-    asked = None if s.options is None else set(faults.KINDS) if s.options.kinds == "all" else set(s.options.kinds)
+    asked = None if s.options is None else s.options.asked()
     need_libraries(asked or set(), missing)
     left_out = [f"{k}: {missing[k]}" for k in sorted(missing) if asked and k in asked]
     if values.time is not None:
@@ -507,7 +509,9 @@ def do_soak(values):
             raise Stop(USAGE, said)
     need_build(values)
     available, missing = nemesis.here(values.build)
-    need_libraries(set(kinds or faults.KINDS), missing)
+    asked = set(kinds or faults.default_kinds())
+    missing = {kind: why for kind, why in missing.items() if kind in asked or (kind in faults.ABSENT and not kinds)}
+    need_libraries(asked, missing)
     out, earlier = continued(values, "soak")
     summary = matrix.Summary(out, "soak", {"command": command_line(), "seed": values.seed, "left_out": missing}, earlier)
 

@@ -13,6 +13,7 @@ product has been available again for 10 s: the tables and the deliveries are rea
 are what the receiver of events wrote down, in the order in which they came (receiver.py).
 """
 import contextlib
+import functools
 import glob
 import json
 import pathlib
@@ -135,16 +136,33 @@ def _nodes(cluster):
     return _patiently(hashes, 30)
 
 
+def _read_part(final: dict[str, Any], name: str, read: Callable[[], Any]) -> None:
+    try:
+        final[name] = read()
+    except Exception as e:  # whatever it is: the checker that misses it says so
+        final["errors"].append(f"{name}: {e!r}"[:1000])
+
+
+def write_split(cluster: Any, directory: pathlib.Path, postgres_url: str | None) -> None:
+    """Writes final.json after a rollback has split the history: the orders of both sides, and "status": {"exit", "text"}.
+    It does not wait for PostgreSQL, which will never agree with the cluster."""
+    def status() -> dict[str, Any]:
+        done = cluster.ctl("status", "--timeout", "15s", status=None)
+        return {"exit": done.returncode, "text": (done.stdout + done.stderr).strip()}
+    final: dict[str, Any] = {"errors": [], "postgres": None}
+    _read_part(final, "status", status)
+    if postgres_url:
+        _read_part(final, "postgres", lambda: read_postgres(postgres_url))
+        cluster.postgres.kill()  # Otherwise the cluster's list would include the orders that only PostgreSQL has.
+    _read_part(final, "orders", lambda: {o["order_id"]: o for o in _list(cluster, "/v1/orders")})
+    write_whole(directory / "final.json", json.dumps(final, separators=(",", ":")))
+
+
 def write(cluster, directory, postgres_url=None, receiver=None):
     """Reads everything, writes directory/final.json and returns it. What cannot be read is in "errors", and the
     checker that needs it fails."""
     final = {"errors": [], "postgres": None, "deliveries": None}
-
-    def part(name, read):
-        try:
-            final[name] = read()
-        except Exception as e:  # whatever it is: the checker that misses it says so
-            final["errors"].append(f"{name}: {e!r}"[:1000])
+    part = functools.partial(_read_part, final)
     part("audit", lambda: _audit(cluster, postgres_url))  # waits until the persister has taken everything
     part("nodes", lambda: _nodes(cluster))
     part("skus", lambda: {s["id"]: s for s in _list(cluster, "/v1/skus")})

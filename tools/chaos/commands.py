@@ -162,7 +162,10 @@ COMMANDS = (
     Command("soak", "Run a long test with all workloads and faults",
             "Runs a series of rounds, each with a new cluster and the next seed. A round that passes keeps\n"
             "only its report; a round that fails keeps all its files. The summaries are OUT/soak.md and\n"
-            "OUT/soak.json.",
+            "OUT/soak.json.\n"
+            "\n"
+            "The kinds rollback, pg-cut, disk-stall, stuck-log and throttle are injected only if --kinds\n"
+            "names them.",
             "holdfast-chaos soak --minutes 60 --out /tmp/soak\nholdfast-chaos soak --hours 24 --round 30m --stop\n",
             (Parameter("--hours", "total workload time over all rounds, in hours", "H"),
              Parameter("--minutes", "total workload time over all rounds, in minutes", "M"),

@@ -12,6 +12,7 @@ the cluster is taken down, and what was written is checked and reported.
 Faults are injected and healed one after the other by the main thread; a slow one delays the next, and the history has
 the true times. A fault that cannot be done at its moment (a role nobody has) is left out, and the report says so.
 """
+import contextlib
 import dataclasses
 import datetime
 import json
@@ -76,6 +77,8 @@ class Conductor:
         self.left_out = list(left_out)  # texts: what was asked for and not done, and why
         self.injected = []      # [fault, event], active
         self.healed = {}        # name of a part -> when it was last a victim
+        self.unattended = set()  # names of the nodes that must get over their last fault without an operator
+        self.split = False      # a rollback may have lost what was acknowledged
         self.tried = []         # events of the schedule whose turn has come
         self.count = 0
         self.phase, self.phase_begun, self.phases = "setup", time.monotonic(), {}
@@ -135,7 +138,8 @@ class Conductor:
         self.bring_up()
         self.history = history.Writer(self.out / "history.jsonl")
         self.load = self.make_load()
-        self.load.prepare()
+        for text in self.load.prepare() or ():
+            self.leave_out(text)
 
     def require_libraries(self) -> None:
         """A missing package can be installed, so it is no reason to leave faults out and still report a good run."""
@@ -278,12 +282,18 @@ class Conductor:
 
     def heal_one(self, entry):
         fault = entry[0]
+        if fault.splits_history():
+            self.split = self.load.may_hold = True
+            self.note(f"{fault.describe()} leaves no intact majority", split=True)
         try:
             fault.heal()
         finally:
             self.injected.remove(entry)
             self.record(fault, "end")
             self.healed.update({name: time.monotonic() for name in fault.victims})
+            self.unattended.difference_update(fault.victims)
+            if fault.unattended:
+                self.unattended.update(fault.victims)
         if fault.alone:  # the others have what it lost: nobody else may be hurt before it has it again
             self.mend()
 
@@ -303,6 +313,8 @@ class Conductor:
             self.note(f"{part.name} exited with status {status} and was restarted")
             if since >= AFTERMATH_S:
                 self.problem(f"{part.name} exited unexpectedly with status {status}")
+            elif part.name in self.unattended and part.needs_operator():
+                self.problem(f"{part.name} exited with status {status}, after which only an operator restarts it")
             part.start()
 
     def mend(self):
@@ -324,13 +336,16 @@ class Conductor:
         left = self.load.settle(5.0 if self.interrupted else SETTLE_S)
         for text in self.load.broken:
             self.problem(text)
-        if left and not self.interrupted:
+        if left and not self.interrupted and not self.load.on_hold:
             self.problem(f"{left} calls have no answer {SETTLE_S:g} s after everything was healed")
 
     def collect(self):
         self.enter("collect")
         url = self.stand.postgres.url if self.stand.postgres is not None else None
-        collect.write(self.stand, self.out, url, self.stand.receiver)
+        if self.split:
+            collect.write_split(self.stand, self.out, url)
+        else:
+            collect.write(self.stand, self.out, url, self.stand.receiver)
 
     def take_down(self):
         if self.keep:
@@ -364,6 +379,8 @@ class Conductor:
         while True:
             left = at_s - self.elapsed()
             self.show()
+            if self.unattended:  # Such a node may exit only after the heal.
+                self.revive()
             if left <= 0:
                 return
             time.sleep(min(left, 0.1))
@@ -398,6 +415,14 @@ class Conductor:
             if name != self.leader:
                 self.leader = name
                 self.note(f"leader {name or 'nobody'}", leader=node.id if node else 0)
+            if any(fault.kind == "pg-cut" for fault, _ in list(self.injected)):
+                self.note_persisted()
+
+    def note_persisted(self) -> None:
+        """For check/takeover.py. Another fault may have stopped PostgreSQL itself."""
+        with contextlib.suppress(OSError, subprocess.TimeoutExpired):
+            newest = int(collect.psql(self.stand.postgres.url, "SELECT coalesce(max(sequence), 0) FROM holdfast.watermark", 5))
+            self.note(f"PostgreSQL has event {newest}", persisted=newest)
 
     def note(self, text, **fields):
         if self.history is not None:
@@ -429,11 +454,11 @@ class Conductor:
 
 def clash(a, b):
     """Whether two faults would undo each other: they share a victim, and are of one family, or one of them ends
-    the process that the other holds on to. Faults of the network and of clocks go with everything."""
+    the process that the other holds on to. Faults of the network, of clocks and of logs go with everything."""
     if not set(a.victims) & set(b.victims):
         return False
     families = [type(f).__module__.rpartition(".")[2] for f in (a, b)]
-    return families[0] == families[1] or not set(families) & {"network", "clock"}
+    return families[0] == families[1] or not set(families) & {"network", "clock", "logs"}
 
 
 # ---- a run's directory ----
@@ -485,7 +510,7 @@ def make_stand(plan, build, logs):
     return Stand(build, nodes=plan.nodes, gateways=plan.gateways, postgres=plan.postgres, standby=have("standby"),
                  relays=plan.relays if plan.postgres else 0, network=plan.network, own_disks=have("own-disk"),
                  seed=plan.seed, logs=logs, node_options=plan.node_options, gateway_options=plan.gateway_options,
-                 https=plan.https)
+                 https=plan.https, log_pipes=have("log-pipes"), pg_proxies=have("pg-proxies"))
 
 
 def versions(build):

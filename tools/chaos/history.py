@@ -23,6 +23,7 @@ Fields of a call, by op (what HTTP needs and checkers ask, nothing more):
     pay          order, amount, currency            extras          order, extras [[label, amount], …]
     refund       order, restock, lines              progress        order, payment, failed
     exchange     order, lines, user, waive, restock dispute         order, payment, total, as_of, currency, reason
+    count        sku, counted, unshipped, and sold or etag (from a read_sku that has with_etag)
 
 `place` and `pay` may have extras too. Every write has a key, and perhaps repeat_of (id of the call whose key it is).
 An `exchange` and a `dispute` also have format (the data format in force). An `exchange` has buyer if that user sends it with a token.
@@ -32,7 +33,8 @@ Fields of a return: status (ok | refused | unknown), code ("OK", or the problem'
 index (where it happened: the log index of the command that had the effect or was refused; of a read, what it
 reflects), reply_index (where the answer was given, if it is a repetition's), replayed, and by op: order,
 amount, pay_by_ms, created_ms; state (of an order after the command); stock {sku: [available, reserved, sold]};
-token, expires_ms; existed; version; received (read_sku); refunded (the total), refunded_now; paid_with. Absent: not said by the answer.
+token, expires_ms; existed; version; received and etag (read_sku); change (count);
+refunded (the total), refunded_now; paid_with. Absent: not said by the answer.
 `refused` without an index: "nothing happened, try again" was the last word (503), and no attempt is in doubt.
 `unknown`: given up without knowing. Every attempt of a call is made under its key, by its client.
 """

@@ -53,6 +53,9 @@ class Options:
             raise ValueError("mean must be greater than 0, and duration must have the form SHORTEST..LONGEST")
         return options
 
+    def asked(self) -> set[str]:
+        return faults.default_kinds() if self.kinds == "all" else set(self.kinds)
+
 
 def complain(kind, target=None, parameters=None):
     """Why this fault cannot be, anywhere; or None. target None: not looked at."""
@@ -87,7 +90,7 @@ def here(build):
 def schedule(seed, time_s, options, nodes=3, postgres=True, gateways=1, available=None, relays=1, workers=False):
     """List of plan.Event in order of time."""
     rng = random.Random(f"nemesis {seed}")
-    kinds = [k for k in sorted(faults.KINDS) if (options.kinds == "all" or k in options.kinds) and
+    kinds = [k for k in sorted(faults.KINDS) if k in options.asked() and
              (available is None or k in available) and (postgres and relays or "relay" not in faults.KINDS[k].needs) and
              (workers or "workers" not in faults.KINDS[k].needs)]
     events, end_s = [], time_s * 0.9

@@ -180,9 +180,13 @@ class Postgres:
     def __init__(self, stand, with_standby=False):
         self.stand, self.with_standby = stand, with_standby
         self.servers = {n: Server(stand, n) for n in ("a", "b")}
-        self.url = " ".join([f"host={self.servers['a'].dir},{self.servers['b'].dir}" if with_standby else
-                             f"host={self.servers['a'].dir}", "user=postgres dbname=postgres connect_timeout=5",
-                             *(["target_session_attrs=read-write"] if with_standby else [])])
+        self.url = self.url_in(stand.path("pg"))
+
+    def url_in(self, folder: str) -> str:
+        """The URL for sockets in folder/a and folder/b."""
+        return " ".join([f"host={folder}/a,{folder}/b" if self.with_standby else f"host={folder}/a",
+                         "user=postgres dbname=postgres connect_timeout=5",
+                         *(["target_session_attrs=read-write"] if self.with_standby else [])])
 
     # ---- which one it is ----
 

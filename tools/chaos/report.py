@@ -67,6 +67,10 @@ def headline(r):
     return word
 
 
+def _mark(checker):
+    return MARK[checker["ok"]] if checker.get("applies", True) or checker["ok"] is False else "–"
+
+
 def title(r):
     run = r["run"]
     return f"{run.get('scenario', 'run')}, seed {run.get('seed', '?')}"
@@ -83,7 +87,7 @@ def markdown(r):
             "", "![timeline](timeline.svg)", "", "## Checkers", "",
             "| checker | verdict | looked at | |", "|---|---|---|---|"]
     for k in r["checkers"]:
-        mark = MARK[k["ok"]] if k.get("applies", True) or k["ok"] is False else "–"
+        mark = _mark(k)
         note = "; ".join(k["notes"])
         problems = f"{k['problems_count']} problems, see below" if k["problems_count"] else ""
         out.append(f"| {k['checker']} | {mark} | {k['looked_at']} | {'; '.join(t for t in (problems, note) if t)} |")
@@ -134,7 +138,7 @@ def markdown(r):
 
 def _below(r):
     """The verdict under the picture, for the HTML page."""
-    rows = "".join(f"<tr><td>{html.escape(k['checker'])}</td><td>{html.escape(MARK[k['ok']].strip('*'))}</td>"
+    rows = "".join(f"<tr><td>{html.escape(k['checker'])}</td><td>{html.escape(_mark(k).strip('*'))}</td>"
                    f"<td>{html.escape('; '.join([*k['problems'][:2], *k['notes']]))}</td></tr>" for k in r["checkers"])
     return f"<table><tr><th>checker</th><th>verdict</th><th></th></tr>{rows}</table>\n"
 

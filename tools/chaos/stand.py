@@ -21,7 +21,7 @@ SIGINT, SIGTERM and SIGHUP end a `with` as an exception does; a second one does 
 
 Files: token, stand.json (how it was made), parts/NAME.json (pid, start time), active/ID.json (faults), net/, clock/,
 io/ (what proxies and preloaded libraries are told), receiver-*.json (the same for the receiver of events), logs/NAME.log,
-logs/events.jsonl (what it got), node-N/, pg/, disks/.
+logs/events.jsonl (what it got), node-N/, pg/, disks/, NAME.stderr (a pipe to its log), pg-NAME/ (its sockets of PostgreSQL).
 """
 import contextlib
 import json
@@ -59,6 +59,8 @@ RELAY_OPTIONS = ["--timeout", "2s", "--retries", ",".join(["1s"] * 8 + ["5s"] * 
 DISK_MIB = 1024  # sparse
 LEADER_S = 5  # to wait for one that is to be hurt
 RECEIVER = pathlib.Path(__file__).resolve().parent / "receiver.py"
+PG_PROXY = RECEIVER.with_name("pg_proxy.py")
+NOT_RESTARTED = (0, 2, 74, 76)  # exit statuses after which holdfastd.service leaves a node down
 ENDS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
@@ -95,11 +97,20 @@ class Part:
 
     def spawn(self, argv, environment=None):
         assert not self.running(), f"{self.name} runs already"
+        for attached in (self.stand.pg_proxies, self.stand.collectors):
+            if self.name in attached:
+                argv = attached[self.name].redirect(argv)
         process = Process(self.name, argv, log=self.log(),
                           environment={**(environment or {}), leftovers.MARK: self.stand.token})
         self._process = process
         self.stand.write(f"parts/{self.name}.json", {"pid": process.pid, "started": process.started})
         return process
+
+    def wait_listening(self, pattern: str) -> None:
+        """Waits for this line, unless its log is stuck."""
+        collector = self.stand.collectors.get(self.name)
+        if collector is None or not collector.paused():
+            self.process.wait_for(pattern)
 
     def running(self):
         process = self.process
@@ -161,6 +172,10 @@ class StandNode(Part, Node):
         """As it says itself; None when it does not answer within 2 s."""
         return self.cluster.statuses("--endpoints", self.direct).get(self.id) if self.running() else None
 
+    def needs_operator(self) -> bool:
+        """Whether it has exited, and systemd would not restart it."""
+        return self.process.child.poll() in NOT_RESTARTED
+
     def start(self, *options, members=None, environment=None):
         """The same as a Node's; waits for nothing."""
         if self.disk is not None:
@@ -189,7 +204,7 @@ class Gateway(Part):
             argv += ["--failpoint-socket", self.stand.failpoint_socket(self.name)]
         self.spawn([*self.stand.links.prefix(self.name), *argv])
         for kind in ("public", "admin"):
-            self.process.wait_for(rf"listening kind={kind} ")
+            self.wait_listening(rf"listening kind={kind} ")
         return self
 
     def url(self, kind="public"):
@@ -228,6 +243,40 @@ class Proxy(Part):
         self.process.wait_for("listening")
 
 
+class PgProxy(Part):
+    """One process reaches PostgreSQL through this."""
+
+    def __init__(self, stand, client):
+        super().__init__(stand, f"pg-{client.name}")
+        self.folder = stand.path(self.name)
+
+    def start(self):
+        servers = [str(server.dir) for server in self.stand.postgres.servers.values()]
+        self.spawn([sys.executable, str(PG_PROXY), self.folder, *servers]).wait_for("listening")
+
+    def redirect(self, argv):
+        postgres = self.stand.postgres
+        return [postgres.url_in(self.folder) if word == postgres.url else word for word in argv]
+
+
+class Collector(Part):
+    """Copies the standard error of one process from a pipe to its log, except for empty lines. It outlives restarts."""
+
+    def __init__(self, stand, source):
+        super().__init__(stand, f"collector-{source.name}")
+        self.source, self.pipe = source, stand.path(f"{source.name}.stderr")
+
+    def log(self):
+        return self.source.log()
+
+    def start(self):
+        os.mkfifo(self.pipe, 0o600)
+        self.spawn(["sh", "-c", 'exec grep --text --line-buffered . <>"$0" >&2', self.pipe])
+
+    def redirect(self, argv):
+        return ["sh", "-c", 'exec "$@" 2>"$0"', self.pipe, *argv]
+
+
 class Relay(Part):
     """A relay of events; its port stays the same when it starts again."""
 
@@ -240,7 +289,7 @@ class Relay(Part):
         argv = [str(programs.path(self.stand.build, "holdfast-relay")), "--postgres-url", self.stand.postgres.url,
                 "--listen", f"{self.stand.links.listen_address()}:{self.port}", *RELAY_OPTIONS]
         self.spawn([*self.stand.links.prefix(self.name), *argv])
-        self.process.wait_for("listening address=")
+        self.wait_listening("listening address=")
         return self
 
 
@@ -286,7 +335,7 @@ class Stand(Cluster):
 
     def __init__(self, build, directory=None, *, nodes=3, gateways=1, postgres=False, standby=False, relays=0,
                  network="proxy", own_disks=False, disk_mib=DISK_MIB, preload=True, seed=0, keep=False, logs=None,
-                 node_options=(), gateway_options=(), https=False, _chosen=None):
+                 node_options=(), gateway_options=(), https=False, log_pipes=False, pg_proxies=False, _chosen=None):
         """Nothing is started yet.
 
         build       the build directory, or a prefix (programs.py)
@@ -297,6 +346,8 @@ class Stand(Cluster):
         standby     PostgreSQL has one
         relays      of events, to a receiver of the stand's own; they need PostgreSQL
         https       the gateways have a certificate of stage.authority
+        log_pipes   nodes, gateways and relays log to pipes, which can be blocked
+        pg_proxies  each node and relay has its own route to PostgreSQL, which can be cut
         preload     nodes run with a disk and clocks that are wrong on demand
         seed        of every choice that is made here: which node "any" is
         keep        it outlives this process (holdfast-chaos up)
@@ -326,6 +377,8 @@ class Stand(Cluster):
         self.postgres = Postgres(self, standby) if postgres else None
         self.relays = [Relay(self, i + 1) for i in range(relays)]
         self.receiver = Receiver(self) if self.relays else None
+        self.collectors = {p.name: Collector(self, p) for p in [*self.nodes, *self.gateways, *self.relays] if log_pipes}
+        self.pg_proxies = {p.name: PgProxy(self, p) for p in [*self.nodes, *self.relays] if pg_proxies and postgres}
         self.node_options = [*NODE_OPTIONS, *node_options, *(["--postgres-url", self.postgres.url] if postgres else [])]
         self.stage.ports = self.gateways[0].ports if self.gateways else {}
         self.failpoints = self.once("failpoints", lambda: bool(failpoints.of_program(self.holdfastd)))
@@ -335,7 +388,8 @@ class Stand(Cluster):
                 "build": str(self.build), "nodes": nodes, "gateways": gateways, "postgres": postgres, "standby": standby,
                 "relays": relays, "network": self.network_kind, "own_disks": self.own_disks, "disk_mib": disk_mib,
                 "preload": self.preloaded, "keep": keep, "logs": self.logs, "node_options": list(node_options),
-                "gateway_options": list(gateway_options), "https": https, "_chosen": self.chosen})
+                "gateway_options": list(gateway_options), "https": https, "log_pipes": log_pipes, "pg_proxies": pg_proxies,
+                "_chosen": self.chosen})
 
     def once(self, name, choose):
         """What was chosen under this name when the stand was made."""
@@ -412,8 +466,8 @@ class Stand(Cluster):
                 if node.disk is not None:
                     node.disk.make()
             self.apply()
-            for proxy in self.proxies:
-                proxy.start()
+            for part in [*self.proxies, *self.collectors.values(), *self.pg_proxies.values()]:
+                part.start()
             if self.postgres is not None:
                 self.postgres.make()
             if self.receiver is not None:
@@ -436,6 +490,8 @@ class Stand(Cluster):
         wrong = []
         with self._undisturbed():
             if self.directory.exists():
+                for collector in self.collectors.values():
+                    collector.resume()
                 for part in [*self.relays, *self.gateways, *self.nodes]:
                     # Politely first: an end that fails says something, and what was never asked says nothing.
                     part.signal(signal.SIGCONT)
@@ -446,7 +502,7 @@ class Stand(Cluster):
         return wrong
 
     def _end(self, patience_s=5):
-        frozen = any(f.kind == "stuck-disk" for f in self.active())
+        frozen = any(f.kind in ("stuck-disk", "disk-stall") for f in self.active())
         end = time.monotonic() + (0 if frozen else patience_s)
         wrong = []
         for part in [*self.relays, *self.gateways, *self.nodes]:

@@ -29,6 +29,7 @@ import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
 from history import UNKNOWN_SKU
 from check.effects import KEYLESS
+from workload_warehouse import Warehouse
 
 RETRY_S = 0.03          # between attempts; drawn between this and twice it
 READ_PATIENCE_S = 10.0  # a read has no outcome that could be in doubt: it is given up
@@ -48,6 +49,8 @@ MIXES = {
     "adjustments": {"adjust": 3, "place_many": 4, "place_limits": 2, "read_strong": 1, "pause": 1},
 }
 MIXES["mixed"] = {name: sum(m.get(name, 0) for m in MIXES.values()) for mix in list(MIXES.values()) for name in mix}
+# Not a part of "mixed", because nobody but the warehouse may change the stock (workload_warehouse.py).
+MIXES["warehouse"] = {"buy": 1}
 KINDS = tuple(MIXES)
 
 
@@ -89,11 +92,14 @@ class Workload:
         self.key_stem = f"{options.seed}-{int(time.time() * 1000):x}"
         self.threads = []
         self.shop = None                     # what workload_shop.py sells, if the mix and the data format have it
+        self.warehouse = Warehouse(self.skus[:64], options.units, history) if options.kind == "warehouse" else None
+        self.may_hold = False                # after a rollback: a call that still gets ON_HOLD at the end is given up
+        self.on_hold = False                 # that has happened
 
     # ---- the life of it ----
 
     def prepare(self):
-        """Makes what is sold. Raises when it cannot."""
+        """Makes what is sold, and returns what it must leave out. Raises when it cannot."""
         client = Client(self, 0)
         self.history.note("setup", phase="setup")
         far = {"opens_at": "2020-01-01T00:00:00Z", "closes_at": "2120-01-01T00:00:00Z", "currency": CURRENCY}
@@ -117,12 +123,14 @@ class Workload:
             self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms, data_format)
             self.shop.prepare(client.must, {**far, **short})
         client.caller.close()
+        return self.warehouse.prepare(self.cluster.stage) if self.warehouse else []
 
     def start(self):
         """Starts the clients; returns at once."""
         self.history.note("load", phase="load")
         begun = time.monotonic()
-        for number in range(1, self.options.clients + 1):
+        count = self.options.clients + (1 if self.warehouse else 0)
+        for number in range(1, count + 1):
             thread = threading.Thread(target=self._run, args=(number, begun), daemon=True, name=f"client-{number}")
             self.threads.append(thread)
             thread.start()
@@ -130,7 +138,10 @@ class Workload:
     def _run(self, number, begun):
         client = Client(self, number)
         try:
-            client.run(begun)
+            if number > self.options.clients:
+                self.warehouse.run(client, self.stopping)
+            else:
+                client.run(begun)
         except Exception as e:  # a client that dies would leave an open call: the run must say why
             self.broken.append(f"client {number}: {e!r}")
             self.history.note(f"client {number} broke: {e!r}")
@@ -154,7 +165,7 @@ class Workload:
         for thread in self.threads:
             thread.join(2 * self.options.attempt_s + 5)
         left = self.tally["unknown"] + len(self.history.open)
-        if not left:
+        if not left and not self.may_hold:
             sales = (*SHORT_SALES, workload_shop.SALE) if self.shop else SHORT_SALES
             collect.wait_for_deadlines(self.cluster, sales, max(10.0, end - time.monotonic()))
         self.history.note(f"settled: {left} calls without an answer", unsettled=left)
@@ -177,6 +188,7 @@ class Client:
         self.caller = Caller(workload.cluster, workload.order_skus, number, workload.options.attempt_s)
         self.index = 0       # the highest log index it was told
         self.keys = 0
+        self.unpaid = None   # the payment that `buy` sends next
         self.leases = {}     # name -> token that it believes to hold
         self.stale = []      # (name, token) that it held once
         self.settled = collections.deque(maxlen=64)  # calls to repeat
@@ -206,6 +218,9 @@ class Client:
             a = self.caller.perform(call, r)
             doubtful = doubtful or a.kind == DOUBT
             if a.kind in (OK, REFUSED):
+                break
+            if a.code == "ON_HOLD" and w.may_hold and w.stopping.is_set():
+                w.on_hold = True
                 break
             if w.giving_up.is_set() or (is_read and w.stopping.is_set()) or \
                     (patience and time.monotonic() - begun > patience):
@@ -339,6 +354,22 @@ class Client:
     def _refund(self):
         order = self._order()
         return order and ("refund", {"order": order["id"], "restock": self.random.random() < 0.6})
+
+    def _buy(self):
+        """An order, and at the next turn its payment, after which the warehouse may ship it."""
+        if self.unpaid is not None:
+            payment, self.unpaid = self.unpaid, None
+            return payment
+        sku, units = self.random.choice(list(self.w.warehouse.on_shelf)), self.random.randint(1, 2)
+
+        def paid(a):
+            if a.kind == OK and a.fields["state"] == "paid":
+                self.w.warehouse.add_paid(sku, units)
+
+        def placed(a):
+            if a.kind == OK:
+                self.unpaid = "pay", {"order": a.fields["order"], "amount": a.fields["amount"], "currency": CURRENCY}, paid
+        return "place", {"sale": SALE_LONG, "user": self._user(), "lines": [[sku, units]]}, placed
 
     def _shop(self):
         return self.clerk.next_call()

@@ -412,6 +412,71 @@ def receiver_failing(stand, load):
         delivered(stand, load)
 
 
+# ---- the surroundings; what holdfast must do about them is in surroundings.py ----
+
+@of("surroundings", "throttle")
+def throttle(stand, load):
+    with faults.make(stand, "throttle", percent=30).on("gateway") as f:
+        helper = f.helper()
+        for _ in range(3):
+            assert wait_until(stand.gateways[0].paused)
+            load.wait_for(3)
+    assert not helper.running() and not stand.gateways[0].paused()
+
+
+@of("surroundings", "stuck-log")
+def stuck_log(stand, load):
+    gateway = stand.gateways[0]
+    with faults.make(stand, "stuck-log").on("gateway"):
+        with open(os.open(f"/proc/{gateway.process.pid}/fd/2", os.O_WRONLY | os.O_NONBLOCK), "wb", buffering=0) as stderr:
+            assert stderr.write(b"x") is None, "the pipe has room"
+    stand.wait("new lines arrive", lambda: stand.stage.put_sku(f"s{time.monotonic_ns()}", 0) or gateway.process.count("/skus/s"))
+    assert "" not in gateway.process.lines
+
+
+@of("surroundings", "pg-cut")
+def pg_cut(stand, load):
+    def connects(name):
+        url, = stand.pg_proxies[name].redirect([stand.postgres.url])
+        with contextlib.suppress(OSError):
+            return collect.psql(url, "SELECT 1")
+
+    with faults.make(stand, "pg-cut").on("all"):
+        stand.wait("persist status says so", lambda: not stand.ctl_succeeds("persist", "status"))
+        load.wait_for(10)
+    persisted(stand, load)
+    for shape in ("refuse", "hang"):
+        with faults.make(stand, "pg-cut", shape=shape).on("n1"):
+            assert not connects("n1")
+            stand.wait("n2 connects", lambda: connects("n2"))
+        stand.wait("n1 connects", lambda: connects("n1"))
+    persisted(stand, load)
+
+
+@of("surroundings", "disk-stall")
+def disk_stall(stand, load):
+    with faults.make(stand, "disk-stall").on("follower") as f:
+        log_says(stand, f.victims[0], "log's disk has not answered")
+    node, = stand.parts(f.victims)
+    stand.heal_all()
+    recovers(stand, node, may_end=True)
+
+
+@of("surroundings", "rollback")
+def rollback(stand, load):
+    with faults.make(stand, "rollback").on("follower") as f:
+        node, = stand.parts(f.victims)
+        process, later = node.process, pathlib.Path(node.dir, "later")
+        later.touch()
+        load.wait_for(10)
+        assert process.running() and not f.splits_history()
+        with faults.make(stand, "pause").on(next(n.name for n in stand.nodes if n is not node)):
+            assert f.splits_history()
+        stand.wait_ready()
+    assert not process.running() and not later.exists() and not list(stand.directory.glob("*.snapshot-*"))
+    stand.wait_ready(stand.nodes)
+
+
 # ---- failpoints ----
 
 def recovers(stand, node, may_end):
@@ -623,6 +688,7 @@ PARTS = {
     "postgres": {"postgres": True},
     "failover": {"postgres": True, "standby": True},
     "events": {"postgres": True, "relays": 2},
+    "surroundings": {"postgres": True, "log_pipes": True, "pg_proxies": True},
     "failpoints": {},
     "stands": None,
     "leftovers": None,

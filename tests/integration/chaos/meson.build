@@ -9,7 +9,7 @@ test('failpoint-campaign', find_program('/usr/bin/python3'),
 
 # Every kind of fault of tools/chaos, and that nothing is left of it. One: tests/integration/chaos/chaos_faults.py build --kind pause
 foreach part : ['processes', 'workers', 'network', 'packets', 'disk', 'kernel-disk', 'damage', 'clock', 'postgres', 'failover',
-                'events', 'failpoints', 'stands', 'leftovers']
+                'events', 'surroundings', 'failpoints', 'stands', 'leftovers']
   test('chaos-' + part, find_program('/usr/bin/python3'),
     args: [files('chaos_faults.py'), meson.project_build_root(), part],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock],
@@ -21,6 +21,17 @@ foreach part : ['ByHand', 'Runs', 'Many', 'SideBySide', 'Shrinking']
   test('chaos-cli-' + part.to_lower(), find_program('/usr/bin/python3'),
     args: [files('chaos_cli.py'), meson.project_build_root(), part],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], priority: 1, suite: 'chaos', timeout: 600)
+endforeach
+
+# Today's programs pass these scenarios. In those marked true, the tool must find a fault of release 0.5.0.
+foreach incident, finds : {
+  'hosts-restored-from-snapshots': true, 'follower-restored-from-a-snapshot': false, 'leader-cut-off-from-the-database': true,
+  'all-disks-stall': true, 'log-collector-stuck': true, 'processes-throttled': false, 'warehouse-counts-in-the-rush': true}
+  foreach old_release : finds ? [[], ['ebd44226']] : [[]]
+    test('-'.join(['chaos', incident] + old_release), find_program('/usr/bin/python3'),
+      args: [files('surroundings.py'), meson.project_build_root(), incident, old_release],
+      depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], suite: 'chaos', timeout: 300)
+  endforeach
 endforeach
 
 # A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.

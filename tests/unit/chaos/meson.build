@@ -13,3 +13,4 @@ test('chaos-side-by-side', find_program('/usr/bin/python3'), args: [files('test_
 test('chaos-deliveries', find_program('/usr/bin/python3'), args: [files('test_deliveries.py')], suite: ['unit', 'once'])
 test('chaos-demo', find_program('/usr/bin/python3'), args: [files('test_demo.py')], suite: ['unit', 'once'])
 test('chaos-restore', find_program('/usr/bin/python3'), args: [files('test_restore.py')], suite: ['unit', 'once'])
+test('chaos-surroundings-checkers', find_program('/usr/bin/python3'), args: [files('test_surroundings.py')], suite: ['unit', 'once'])

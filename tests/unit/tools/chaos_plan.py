@@ -27,6 +27,8 @@ from plan import Event, Plan, duration, duration_text  # noqa: E402
 from progress import Progress  # noqa: E402
 from shrink import shrink  # noqa: E402
 
+ON_REQUEST = {"rollback", "pg-cut", "disk-stall", "stuck-log", "throttle"}
+
 
 class Programs(unittest.TestCase):
     """The tool finds what was built, what tools/demo built, and what was installed."""
@@ -65,7 +67,8 @@ class Programs(unittest.TestCase):
         (self.top / "usr/lib/holdfast/libfaultclock.so").unlink()
         without, reasons = nemesis.here(self.top / "usr")
         lost = set(with_them) - set(without)
-        self.assertEqual(lost, {"clock-jump", "clock-skew", "slow-disk", "stuck-disk", "disk-full", "write-error", "torn-write"})
+        self.assertEqual(lost, {"clock-jump", "clock-skew", "slow-disk", "stuck-disk", "disk-full", "write-error", "torn-write",
+                                "disk-stall"})
         for kind in lost:
             self.assertIn("holdfast-faults", reasons[kind])
 
@@ -177,6 +180,7 @@ class Scenarios(unittest.TestCase):
                 (("postgres = no", "nodes = 4"), 8, "nodes appears twice, first in line 7"),
                 (("kill leader for 3s", "kil leader"), 15, "unknown fault kind 'kil'"),
                 (("kill leader for 3s", "kill leader how=hard"), 15, "unknown parameter 'how'"),
+                (("kill leader for 3s", "throttle leader percent=0"), 15, "percent must be from 1 to 99"),
                 (("kill leader for 3s", "kill pg"), 15, "kill does not support the target pg"),
                 (("kill leader for 3s", "kill leader for soon"), 15, "'soon' is not a duration"),
                 (("kill leader for 3s", "kill leader for 3s 4s"), 15, "must be at the end of the line"),
@@ -250,7 +254,12 @@ class Nemesis(unittest.TestCase):
 
     def test_every_kind_comes(self):
         seen = {e.kind for seed in range(60) for e in self.make(seed)}
-        self.assertEqual(seen, set(faults.KINDS) - {"worker-kill"})
+        self.assertEqual(seen, set(faults.KINDS) - {"worker-kill"} - ON_REQUEST)
+
+    def test_some_kinds_come_only_if_they_are_named(self):
+        events = self.make(1, kinds=sorted(ON_REQUEST))
+        self.assertEqual({e.kind for e in events}, ON_REQUEST)
+        self.assertEqual({nemesis.complain(e.kind, e.target, e.parameters) for e in events}, {None})
 
     def test_workers_are_killed_only_if_there_are_some(self):
         for options, expected in (("--workers 2", True), ("--workers=auto", True), ("--workers 1", False), ("--wait 2s", False)):
@@ -290,7 +299,7 @@ class Matrix(unittest.TestCase):
 
     def test_kinds_that_exist_are_tried(self):
         used = set().union(*(c.kinds() for c in matrix.CASES))
-        self.assertEqual(set(faults.KINDS) - used - {"slow-link"}, set())
+        self.assertEqual(set(faults.KINDS) - used - {"slow-link"}, ON_REQUEST)
 
     def test_a_sample_is_even(self):
         combos = matrix.combinations()

@@ -18,8 +18,9 @@ though nothing is broken; 10 each unless given}.
 """
 import json
 import pathlib
+from collections.abc import Callable
 
-from check import acknowledged, invariants, leases, liveness, outbox, postgres, restore, witness
+from check import acknowledged, invariants, leases, liveness, outbox, postgres, restore, rollback, shelf, takeover, witness
 from check.verdict import Case, Result, Verdict, judge
 
 CHECKERS = {"witness": witness.check, "invariants": invariants.check, "acknowledged": acknowledged.check,
@@ -28,9 +29,27 @@ OF_A_DRILL = {"hold": restore.check_hold, "losses": restore.check_losses, "stock
               "audit": restore.check_audit}
 
 
+def needs_one_history(_case: Case, result: Result) -> None:
+    result.not_here("not run: a rollback has split the history")
+
+
+def checkers_for(case: Case) -> dict[str, Callable[[Case, Result], None]]:
+    plan = case.run.get("plan", {})
+    if plan.get("survives"):
+        return OF_A_DRILL
+    checkers = dict(CHECKERS)
+    if plan.get("workload") == "warehouse":
+        checkers["shelf"] = shelf.check
+    if takeover.cuts(case.history):
+        checkers["takeover"] = takeover.check
+    if rollback.has_split(case.history):
+        return {"rollback": rollback.check, **dict.fromkeys(checkers, needs_one_history)}
+    return checkers
+
+
 def check_case(case, only=None):
     """All checkers (or those named) over a Case. Returns the Verdict."""
-    checkers = OF_A_DRILL if case.run.get("plan", {}).get("survives") else CHECKERS
+    checkers = checkers_for(case)
     unknown = set(only or ()) - set(checkers)
     if unknown:
         raise ValueError(f"no such checker: {', '.join(sorted(unknown))}; there are {', '.join(checkers)}")

@@ -17,6 +17,7 @@ from check.model import content
 SAID_ONCE = ("index", "reply_index", "replayed", "stock", "attempts", "http", "doubtful", "id", "ev", "t", "status")
 ALPHABET = {c: n for n, c in enumerate("0123456789ABCDEFGHJKMNPQRSTVWXYZ")}
 KEY_REUSED = "IDEMPOTENCY_KEY_REUSED"
+STOCK_CHANGES = ("adjust", "count")
 KEYLESS = ("progress", "dispute")
 
 
@@ -38,6 +39,11 @@ class Effect:
     @property
     def ok(self):
         return self.code == "OK"
+
+    @property
+    def delta(self):
+        """By how much a successful adjustment or count changed the total."""
+        return self.said["change"] if self.op == "count" else self.fields["delta"]
 
     def __str__(self):
         return str(self.calls[0])

@@ -8,6 +8,7 @@
 - `holdfastctl audit` says so of every node, too: its full scan, its conservation, its own reading.
 """
 from check import totals
+from check.effects import STOCK_CHANGES
 from check.model import in_parts, made_of
 
 NODE_CHECKS = ("digest", "invariants", "conservation", "stock equal")
@@ -64,14 +65,14 @@ def _received(case, skus, parts, orders, result):
     effects, _, doubtful = case.gathered()
     changed = {c.get("order") for c in case.history.calls if c.op in ("exchange", "dispute") or (c.op == "refund" and c.get("lines"))}
     untold = in_parts([x for n, o in orders.items() if n in changed or "paid_with" in o for x in totals.units(o)], parts)
-    if any(c.op in ("adjust", "refund") for c in doubtful):
+    if any(c.op in (*STOCK_CHANGES, "refund") for c in doubtful):
         result.note("the received units were not checked: some adjustments or refunds have an unknown outcome")
         return
     expected = {}
     refunds = []
     for e in effects:
-        if e.ok and e.op == "adjust":
-            expected[e.fields["sku"]] = expected.get(e.fields["sku"], 0) + e.fields["delta"]
+        if e.ok and e.op in STOCK_CHANGES:
+            expected[e.fields["sku"]] = expected.get(e.fields["sku"], 0) + e.delta
         elif e.ok and e.op == "refund" and not e.fields["restock"]:
             refunds.append(e)
     owed = {e.fields["order"] for e in effects if e.op == "pay" and e.said.get("state") == "refund_due"}

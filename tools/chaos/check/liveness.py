@@ -14,7 +14,7 @@ Thresholds: run.json, "checks" (10 s each unless given). Acknowledgement: any an
 import bisect
 
 FIRST_ACK_S, GAP_S = 10.0, 10.0
-UNNOTICED = ("relay-kill", "receiver-failing")  # no order waits for an event
+UNNOTICED = ("relay-kill", "receiver-failing", "stuck-log")  # no order waits for an event or a log line
 
 
 def ack_times(past):

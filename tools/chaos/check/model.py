@@ -391,6 +391,10 @@ class Model:
         return self._answer("OK", [(self.stock, sku, (a + delta, r, s)),
                                    (self.received, sku, self.received[sku] + delta)], sku)
 
+    def _count(self, call, index, earliest, latest, said):
+        """Applies the change that the answer names. Whether that is the right one is for shelf.py to say."""
+        return self._adjust({**call, "delta": said.get("change", 0)}, index, earliest, latest, said)
+
     def _sale_put(self, call, index, earliest, latest, said):
         if call["sale"] in self.sales:
             return self._answer("STALE_VERSION")

@@ -55,9 +55,10 @@ def events_of(case):
     effects, _, doubtful = case.gathered()
     events, placed = [], {}
     for e in effects:
-        name = partition(e.op, e.fields)
+        fields = {**e.fields, "op": "adjust", "delta": e.delta} if e.op == "count" else e.fields
+        name = partition(fields["op"], fields)
         if name is not None:
-            events += _operation(name, e.calls[0].client, e.fields["id"], e.called, e.returned, e.fields, e.said)
+            events += _operation(name, e.calls[0].client, e.fields["id"], e.called, e.returned, fields, e.said)
         if e.op == "place" and e.ok:
             placed[e.said["order"]] = e
     for call in doubtful:

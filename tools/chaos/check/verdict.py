@@ -9,7 +9,7 @@ from check.effects import gather
 
 TEXTS_MAX = 12  # problems told in full; the others are counted
 OF_POSTGRES = ("postgres", "outbox")  # checkers that look at what PostgreSQL held in the end
-OF_THE_END = ("invariants", "acknowledged", "hold", "losses", "stock", "audit", *OF_POSTGRES)  # … at final.json
+OF_THE_END = ("invariants", "acknowledged", "hold", "losses", "stock", "audit", "rollback", *OF_POSTGRES)  # … at final.json
 
 
 class Result:

@@ -21,7 +21,7 @@ import contextlib
 import importlib
 from typing import Any, NamedTuple
 
-MODULES = ("processes", "network", "disk", "damage", "clock", "postgres", "events", "failpoint")
+MODULES = ("processes", "network", "disk", "damage", "clock", "postgres", "events", "failpoint", "rollback", "logs")
 KINDS = {}
 # Kinds that docs name and this tool cannot do, whatever the machine: kind -> reason.
 ABSENT = {
@@ -54,10 +54,12 @@ class Fault:
              The first is the default.
     needs    what must be there: root, nft, namespaces (a stand with network="namespaces"), proxy (network="proxy"),
              faultio, faultclock, failpoints (a build with them), own-disk (a stand with own_disks=True), postgres, standby,
-             gateway, workers (of a gateway), relay
+             gateway, workers (of a gateway), relay, log-pipes, pg-proxies
     preloads true: it uses libfaultio or libfaultclock, at least on a stand that has nothing better
     alone    true: hurts what is stored, so that no other node may be hurt meanwhile: the others are needed to mend it
     steps    true: it is over as soon as it is injected; heal only puts back what must be put back
+    on_request  true: random schedules use it only if they name it, and the matrix does not
+    unattended  true: its victims must come back without an operator
     victims  names of what was hit, after inject: n1, g1, r1, pg, receiver
     data     what heal must know, JSON; it is in the stand's state while the fault is active
     """
@@ -69,6 +71,8 @@ class Fault:
     preloads = False
     alone = False
     steps = False
+    on_request = False
+    unattended = False
 
     def __init__(self, stand, /, **given):
         self.stand = stand
@@ -102,6 +106,10 @@ class Fault:
     def needs_libraries(self) -> bool:
         """Whether it uses the fault-injection libraries with these parameters on this stand."""
         return self.preloads
+
+    def splits_history(self) -> bool:
+        """Whether healing it now may make the cluster forget what it has acknowledged."""
+        return False
 
     def inject(self, target=None, before=None):
         """Acts now. Bounded: returns within some seconds, when the fault is in force. Returns self.
@@ -217,6 +225,11 @@ def make(stand, name, /, **parameters):
     if name not in KINDS:
         raise ValueError(f"unknown fault kind {name!r}; the kinds are: {', '.join(sorted(KINDS))}")
     return KINDS[name](stand, **parameters)
+
+
+def default_kinds() -> set[str]:
+    """The kinds that `all` stands for in a random schedule."""
+    return {name for name, cls in KINDS.items() if not cls.on_request}
 
 
 def available(stand=None):

@@ -23,6 +23,9 @@ class DiskFault(Told):
 
     def undo(self):
         super().undo()
+        self.restart()
+
+    def restart(self):
         Fault.undo(self)  # a node whose log fails ends by itself (status 74); on a good disk it goes on
 
     def rules(self):
@@ -74,7 +77,7 @@ class KernelFault(DiskFault):
             return super().undo()
         for node in self.stand.parts(self.victims):
             getattr(node.disk, self.end)()
-        return Fault.undo(self)
+        return self.restart()
 
 
 @kind
@@ -88,6 +91,21 @@ class StuckDisk(KernelFault):
 
     def rules(self):
         return [f"write {ALL} hold", f"sync {ALL} hold"]
+
+
+@kind
+class DiskStall(StuckDisk):
+    kind = "disk-stall"
+    doc = ("Like stuck-disk, but no operator helps: a node that exits is restarted only if its systemd unit would restart it. "
+           "The cluster must sell again by itself.")
+    targets = ("all", "leader", "follower", "any", "majority", "minority", "nID")
+    on_request = True
+    unattended = True
+
+    def restart(self):
+        for node in self.stand.parts(self.victims):
+            if not node.running() and not node.needs_operator():
+                node.start()
 
 
 @kind

@@ -90,6 +90,8 @@ STAND = {
     "gateway": (lambda s: s.gateways, "this cluster has no gateway"),
     "workers": (lambda s: s.gateways and has_workers(s.stage.options), "this cluster's gateways need --workers 2 or more"),
     "relay": (lambda s: s.relays, "this cluster has no relay"),
+    "log-pipes": (lambda s: s.collectors, "the processes of this cluster do not log to pipes"),
+    "pg-proxies": (lambda s: s.pg_proxies, "the processes of this cluster connect to PostgreSQL directly"),
     "failpoints": (lambda s: s.failpoints, NO_FAILPOINTS),
 }
 

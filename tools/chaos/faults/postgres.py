@@ -5,7 +5,7 @@ import time
 import postgres
 import postgres_server
 
-from . import Fault, Param, kind
+from . import NODE_TARGETS, Fault, Param, kind
 from .processes import Kill, Pause
 
 BEHIND_S = 10  # for somebody to write
@@ -49,6 +49,32 @@ class PgRefuse(PostgresFault):
 
     def undo(self):
         self.server.set_access(postgres.OPEN)
+
+
+@kind
+class PgCut(Fault):
+    kind = "pg-cut"
+    doc = ("Cuts only the targets off from PostgreSQL. If the leader is cut off, a node that can write must take over before the "
+           "backlog is full.")
+    targets = (*NODE_TARGETS, "relay", "rID")
+    needs = ("postgres", "pg-proxies")
+    params = (Param("shape", str, "refuse", "refuse: connections break and new ones are refused; hang: nothing is answered",
+                    ("refuse", "hang")),)
+    on_request = True
+
+    def act(self):
+        for proxy in (self.stand.pg_proxies[name] for name in self.victims):
+            if self.shape == "hang":
+                proxy.pause()
+            else:
+                proxy.kill()
+
+    def undo(self):
+        for proxy in (self.stand.pg_proxies[name] for name in self.victims):
+            if proxy.running():
+                proxy.resume()
+            else:
+                proxy.start()
 
 
 @kind

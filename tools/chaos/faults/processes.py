@@ -1,11 +1,14 @@
-"""Faults of processes: killed, stopped, restarted. Nodes and gateways."""
+"""Faults of processes: killed, stopped, throttled, restarted. Nodes and gateways."""
+import pathlib
 import signal
+import sys
 
-from processes import PATIENCE_S
+from processes import PATIENCE_S, children
 
-from . import NODE_TARGETS, Fault, kind
+from . import NODE_TARGETS, Fault, Param, kind
 
 PROCESS_TARGETS = (*NODE_TARGETS, "gateway", "gID")
+THROTTLE = pathlib.Path(__file__).resolve().parents[1] / "throttle.py"
 
 
 @kind
@@ -34,6 +37,33 @@ class Pause(Fault):
     def undo(self):
         for part in self.stand.parts(self.victims):
             part.resume()
+
+
+@kind
+class Throttle(Pause):
+    kind = "throttle"
+    doc = ("Lets the process run for only a part of every 100 ms (SIGSTOP and SIGCONT), like a container that has used up its "
+           "CPU limit. It responds, but slowly.")
+    targets = (*PROCESS_TARGETS, "relay", "rID")
+    params = (Param("percent", int, 10, "share of the time in which it may run, from 1 to 99"),)
+    on_request = True
+
+    def __init__(self, stand, /, **given):
+        super().__init__(stand, **given)
+        if not 1 <= self.percent <= 99:
+            raise ValueError(f"{self.kind}: percent must be from 1 to 99, not {self.percent}")
+
+    def helper(self):
+        return self.stand.helper(f"throttle-{self.id}")
+
+    def act(self):
+        pids = [part.process.pid for part in self.stand.parts(self.victims) if part.running()]
+        pids += [worker for pid in pids for worker in children(pid)]
+        self.helper().spawn([sys.executable, *map(str, (THROTTLE, self.percent, *pids))]).wait_for("throttling")
+
+    def undo(self):
+        self.helper().kill()
+        super().undo()
 
 
 @kind
