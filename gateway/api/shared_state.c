@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "gateway/admission/admission.h"
 #include "gateway/admission/shared_memory.h"
+#include "gateway/api/sales/crowd.h"
 #include "gateway/api/sales/sale_copies.h"
 #include "gateway/api/sales/sales_shown.h"
 #include "gateway/api/upstream/order_requests.h"
@@ -19,6 +20,7 @@ struct shared_state *shared_state_create(unsigned workers)
                                .client = shared_memory_create(sizeof *s->client),
                                .sales_shown = shared_memory_create(sizeof *s->sales_shown),
                                .sale_copies = sale_copies_create(),
+                               .crowd = shared_memory_create(sizeof *s->crowd),
                                .order_requests = order_requests_create(workers),
                                .refusal_notes = shared_memory_create(sizeof *s->refusal_notes)};
     shared_lock_init(&s->client->lock);
@@ -39,6 +41,7 @@ void shared_state_destroy(struct shared_state *s)
     shared_memory_destroy(s->client, sizeof *s->client);
     shared_memory_destroy(s->sales_shown, sizeof *s->sales_shown);
     sale_copies_destroy(s->sale_copies);
+    shared_memory_destroy(s->crowd, sizeof *s->crowd);
     order_requests_destroy(s->order_requests);
     shared_memory_destroy(s->refusal_notes, sizeof *s->refusal_notes);
     free(s);

@@ -12,6 +12,7 @@ struct shared_state {
     struct client_shared *client;          /* the cluster, and the shown index */
     struct sales_shown *sales_shown;       /* what responses have told about sales */
     struct sale_copies *sale_copies;       /* the newest copy of each hot sale */
+    struct crowd *crowd;                   /* the buyers who wait */
     struct order_requests *order_requests; /* asynchronous orders */
     struct refusal_notes *refusal_notes;   /* what the audit log was told */
 };

@@ -59,7 +59,7 @@ def run_crowd(build: pathlib.Path, roles: dict[str, int], plan: Plan, settle_s: 
         port = stack.enter_context(cache_before(cluster.stage.ports["public"]))
         started.wait()
         start_s = time.time() + settle_s
-        units = {sale: sum(count for role, count in roles.items() if SALE_OF[role] == sale and role != "visitor")
+        units = {sale: sum(count for role, count in roles.items() if SALE_OF.get(role) == sale and role != "visitor")
                  // PEOPLE_PER_UNIT for sale in SALES}
         shop = WaitingShop(cluster.stage, start_s + plan.opening, start_s + plan.opening - plan.draw, units)
         crowd = Crowd(shop, port, plan, start_s)
@@ -88,7 +88,9 @@ def read_arguments() -> argparse.Namespace:
 def main() -> None:
     a = read_arguments()
     plan, settle_s = Plan(), measure.Sizes.settle_seconds
-    crowds = {"buyers": {"buyer": a.buyers}, "others": {"embedded": 200, "visitor": 200, "line": 600, "draw": 600}, "nobody": {}}
+    crowds = {"buyers": {"buyer": a.buyers},
+              "others": {"embedded": 200, "visitor": 200, "line": 600, "draw": 600, "bystander": 5000},
+              "nobody": {}}
     if a.short:
         plan, settle_s = SHORT, 2
         crowds = {name: dict.fromkeys(roles, PEOPLE_PER_UNIT) for name, roles in crowds.items()}

@@ -92,8 +92,9 @@ class Crowd:
 
     async def run(self, roles: dict[str, int]) -> dict[str, Any]:
         """Returns for each group its size, and by phase and kind the requests that it sent and that nginx passed on."""
-        people = [Person(self, role, number) for role, count in roles.items() for number in range(count)]
-        await asyncio.gather(self.keep_cache_fresh(), self.run_shop(), *(person.visit() for person in people))
+        people = [Person(self, role, number) for role, count in roles.items() if role in SALE_OF for number in range(count)]
+        await asyncio.gather(self.keep_cache_fresh(), self.run_shop(), self.run_bystanders(roles.get("bystander", 0)),
+                             *(person.visit() for person in people))
         groups: dict[str, Any] = {}
         for person in people:
             group = groups.setdefault(person.group(), {"people": 0, "sent": {}, "passed": {}})
@@ -109,6 +110,14 @@ class Crowd:
             for sale, headers in views:
                 await self.cache.send(Request("poll", "GET", f"/v1/sales/{sale}", headers))
             await asyncio.sleep(0.5)
+
+    async def run_bystanders(self, count: int) -> None:
+        """They only read their status, so that the gateway treats the others as part of a large crowd."""
+        for start_s in range(round(self.start_s), round(self.end_s - self.plan.arrivals), round(self.plan.steady / 2)):
+            for number in range(count):
+                await sleep_until(start_s + self.plan.arrivals * number / count)
+                headers = self.shop.stage.authorization(f"user:bystander-{number}")
+                await self.cache.send(Request("status", "GET", f"/v1/sales/{DROP}/me", headers))
 
     async def run_shop(self) -> None:
         await sleep_until(self.opens_s - self.plan.draw)

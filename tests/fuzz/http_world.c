@@ -12,6 +12,7 @@
 #include "gateway/api/gateway.h"
 #include "gateway/api/monitor/board.h"
 #include "gateway/api/monitor/order_history.h"
+#include "gateway/api/sales/crowd.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/sales/rejections.h"
 #include "gateway/api/sales/sale_events.h"
@@ -433,6 +434,7 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     struct listener *l = &g->listeners[in->admin ? LISTENER_ADMIN : LISTENER_PUBLIC];
     g->request_id_next = 0;
     pace_init(&g->pace, 1, g->workers);
+    memset(g->shared->crowd, 0, sizeof *g->shared->crowd);
     shown_index = 0;
     http_world_commands = http_world_reads = 0;
     g->log_watch = (struct log_watch){.index = 0};

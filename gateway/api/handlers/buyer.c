@@ -7,10 +7,13 @@
  * often nothing, and puts both together. Else the node sends the sale, too. */
 #include "gateway/api/handlers/handlers.h"
 
+#include <sys/param.h>
+
 #include "gateway/api/request/body.h"
 #include "gateway/api/request/query_plus.h"
 #include "gateway/api/response.h"
 #include "gateway/api/sales/buyer_state.h"
+#include "gateway/api/sales/crowd.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/sales/rejections.h"
 #include "gateway/api/upstream/claims.h"
@@ -83,7 +86,8 @@ static void write_rejection(struct json_writer *w, const struct rejections *r,
     }
 }
 
-/* Tells a waiting page that it can poll the public sale instead. It then assumes that sales have a waiting line. */
+/* Tells a waiting page that it can poll the public sale instead. It then assumes that sales have a waiting line.
+ * The public sale does not show what the shop does for this buyer, so `until` is also the time of the next refresh. */
 static void write_watch(struct exchange *x, struct json_writer *w, const Holdfast__Buyer *b,
                         struct buyer_status s, int64_t now_ms)
 {
@@ -93,11 +97,15 @@ static void write_watch(struct exchange *x, struct json_writer *w, const Holdfas
         return;
     }
     int64_t claims_ms = claims_change_ms(x, b->sale, s, now_ms);
+    int64_t change_ms = MIN(claims_ms, watched.until_ms);
+    uint32_t crowd = crowd_count(g->shared->crowd, uv_now(g->http.loop), x->caller.name);
+    uint64_t refresh_ms = pace_refresh_ms(crowd, buyer_interval_ms(b->sale, s, now_ms),
+                                          buyer_refresh_limit_ms(b->sale));
     json_key(w, STR_LITERAL("watch"));
     json_object_begin(w);
     json_put(w, "state", text, str_from(buyer_state_name(watched.state)));
-    json_put(w, "until", time, claims_ms < watched.until_ms ? claims_ms : watched.until_ms);
-    json_put(w, "delay_ms", uint, pace_delay_ms(&g->pace, uv_now(g->http.loop), x->caller.name));
+    json_put(w, "until", time, MIN(change_ms, now_ms + (int64_t)refresh_ms));
+    json_put(w, "delay_ms", uint, pace_delay_ms(&g->pace, crowd));
     json_object_end(w);
 }
 

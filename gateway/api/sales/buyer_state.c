@@ -257,6 +257,15 @@ uint64_t buyer_interval_ms(const Holdfast__Sale *sale, struct buyer_status s, in
 
 /* ---- watching the public sale instead ---- */
 
+uint64_t buyer_refresh_limit_ms(const Holdfast__Sale *sale)
+{
+    uint64_t pay_ms = sale->payment_timeout_ms;
+    if (sale->line_payment_timeout_ms != 0) {
+        pay_ms = MIN(pay_ms, sale->line_payment_timeout_ms);
+    }
+    return pay_ms / 2;
+}
+
 static void limit_until(struct buyer_status *s, int64_t change_ms, int64_t now_ms)
 {
     if (change_ms > now_ms && change_ms < s->until_ms) {

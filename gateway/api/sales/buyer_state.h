@@ -49,4 +49,7 @@ uint64_t buyer_interval_ms(const Holdfast__Sale *sale, struct buyer_status s, in
  * time at which the page must ask again. The opening is such a time only in a draw. */
 bool buyer_can_watch(const Holdfast__Buyer *b, int64_t now_ms, struct buyer_status *out);
 
+/* The time within which a page must learn of an order that it did not place: half of the shortest time to pay. */
+uint64_t buyer_refresh_limit_ms(const Holdfast__Sale *sale);
+
 #endif

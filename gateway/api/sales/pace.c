@@ -2,9 +2,12 @@
 #include "gateway/api/sales/pace.h"
 
 #include <string.h>
-#include <xxhash.h>
+#include <sys/param.h>
+
+#include "gateway/api/sales/crowd.h"
 
 #define SOONEST_MS 500u
+#define JITTER_MS  1000u /* a page adds up to this much to its delay */
 
 _Static_assert(PACE_PER_SECOND < UINT16_MAX, "a second's places are counted in 16 bits");
 
@@ -46,22 +49,25 @@ uint64_t pace_book_ms(struct pace *p, uint64_t now_ms, uint64_t wanted_ms)
     return second == first ? at_ms - now_ms : second * 1000 + prng_below(&p->prng, 1000) - now_ms;
 }
 
-uint64_t pace_delay_ms(struct pace *p, uint64_t now_ms, const char *user)
+static uint64_t longest_delay_ms(uint32_t crowd)
 {
-    uint64_t round = now_ms / PACE_ROUND_MS;
-    if (round != p->round) {
-        p->watchers_before = round == p->round + 1 ? p->watchers : 0;
-        p->watchers = 0;
-        p->round = round;
-        memset(p->counted, 0, sizeof p->counted);
+    return (uint64_t)crowd * 1000 / PACE_PER_SECOND;
+}
+
+uint64_t pace_delay_ms(struct pace *p, uint32_t crowd)
+{
+    return prng_below(&p->prng, longest_delay_ms(crowd) + 1);
+}
+
+uint64_t pace_refresh_ms(uint32_t crowd, uint64_t wanted_ms, uint64_t limit_ms)
+{
+    uint64_t refresh_ms = MAX(wanted_ms, (uint64_t)crowd * 1000 / PACE_REFRESHES_PER_SECOND);
+    uint64_t delay_ms = longest_delay_ms(crowd);
+    /* A page meets a longer limit by itself, because it asks once in a round. */
+    if (limit_ms < CROWD_ROUND_MS) {
+        uint64_t added_ms = MIN(delay_ms + JITTER_MS, limit_ms);
+        refresh_ms = MIN(refresh_ms, limit_ms - added_ms);
     }
-    uint64_t number = XXH3_64bits(user, strlen(user)) % PACE_WATCHERS_MAX;
-    uint8_t bit = (uint8_t)(1u << (number % 8));
-    if ((p->counted[number / 8] & bit) == 0) {
-        p->counted[number / 8] |= bit;
-        p->watchers++;
-    }
-    uint64_t crowd = p->watchers > p->watchers_before ? p->watchers : p->watchers_before;
-    uint64_t span_ms = crowd * 1000 / p->per_second;
-    return prng_below(&p->prng, span_ms < PACE_ROUND_MS ? span_ms + 1 : PACE_ROUND_MS);
+    /* The crowd needs delay_ms to ask once, and the average delay provides half of that. */
+    return MAX(refresh_ms, delay_ms / 2 + SOONEST_MS);
 }

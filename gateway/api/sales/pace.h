@@ -10,19 +10,15 @@
 
 #include "base/prng.h"
 
-#define PACE_SECONDS      1024u   /* a power of two */
-#define PACE_PER_SECOND   5000u   /* places: some 5 % of what a gateway can answer */
-#define PACE_ROUND_MS     300000u /* a page that watches the public sale asks once in this time */
-#define PACE_WATCHERS_MAX (1u << 20)
+#define PACE_SECONDS              1024u /* a power of two */
+#define PACE_PER_SECOND           5000u /* places: some 5 % of what a gateway can answer */
+#define PACE_REFRESHES_PER_SECOND 20u /* reads of a status that no change of the sale has caused */
 
 struct pace {
     struct prng prng;
     unsigned per_second;           /* this worker's part of PACE_PER_SECOND */
     uint64_t second;               /* of now: the first that `booked` has */
     uint16_t booked[PACE_SECONDS]; /* by second modulo PACE_SECONDS */
-    uint64_t round;
-    uint32_t watchers, watchers_before;     /* in this round and the last */
-    uint8_t counted[PACE_WATCHERS_MAX / 8]; /* a bit for each of them, by a hash of the user */
 };
 
 /* Each worker books an equal part of the places, so that a refusal writes no shared memory. */
@@ -33,7 +29,12 @@ void pace_init(struct pace *p, uint64_t seed, unsigned workers);
 uint64_t pace_book_ms(struct pace *p, uint64_t now_ms, uint64_t wanted_ms);
 
 /* How long a page waits after a change of the public sale before it asks: a random part of the time that all watching pages
- * need. A user counts once, however often they ask. */
-uint64_t pace_delay_ms(struct pace *p, uint64_t now_ms, const char *user);
+ * need. crowd: their number (crowd.h). */
+uint64_t pace_delay_ms(struct pace *p, uint32_t crowd);
+
+/* When a watching page reads its status although the public sale has not changed, not counting its delay. That is after
+ * wanted_ms, or later if the crowd would exceed PACE_REFRESHES_PER_SECOND. With the delay it is within limit_ms, unless the crowd
+ * would then exceed PACE_PER_SECOND. */
+uint64_t pace_refresh_ms(uint32_t crowd, uint64_t wanted_ms, uint64_t limit_ms);
 
 #endif

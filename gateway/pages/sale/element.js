@@ -9,8 +9,9 @@
 /* The order of the modules is that in the file that is sent: the style sheet first makes it smallest. */
 import { build, CHOOSING, ENTERING, isToPay, paint } from "./paint.js"
 import { Clock } from "./clock.js"
-import { call, listen } from "./gateway.js"
+import { call } from "./gateway.js"
 import { claimsOf, Intent } from "./intent.js"
+import { followPause } from "./pause.js"
 import { endOf, stateAt } from "./view.js"
 import { canWatch, openingsOf, Watch } from "./watch.js"
 import { drop, go, isBehind, ORDERS, want } from "./writes.js"
@@ -49,14 +50,13 @@ class HoldfastSale extends HTMLElement {
         addEventListener("focus", () => this.clock.now() - this.run?.watch?.readAt > FOCUS_MS && again(), { signal })
         addEventListener("offline", () => this.paint(), { signal })
         addEventListener("pageshow", event => event.persisted && again(), { signal })
-        document.addEventListener("visibilitychange", () => document.hidden ? this.hearResume() : again(), { signal })
+        document.addEventListener("visibilitychange", again, { signal })
         this.begin()
     }
 
     disconnectedCallback() {
         this.listening.abort()
         this.run = null
-        this.hearResume()
         clearTimeout(this.next)
         clearTimeout(this.beat)
     }
@@ -85,7 +85,6 @@ class HoldfastSale extends HTMLElement {
             sale, buyer, path: `v1/sales/${encodeURIComponent(sale)}`, intent: new Intent(sale, buyer), failed: 0,
             since: performance.now(), ...same && { data: before.data, index: before.index, over: before.over, knowsHow: before.knowsHow },
         } : null
-        this.hearResume()
         if (!run) return
         this.dismissed ??= run.intent.kept?.dismissed
         this.ask()
@@ -230,23 +229,7 @@ class HoldfastSale extends HTMLElement {
         const { watch } = this.run, ask_ms = Math.min(watch ? watch.askAt - this.clock.now() : wait_ms, this.reconnectIn())
         clearTimeout(this.next)
         this.next = wait_ms < ask_ms ? setTimeout(() => this.poll(), wait_ms) : setTimeout(() => this.ask(), ask_ms)
-        this.hearResume()
-    }
-
-    /* Nobody knows when a pause ends, so the gateway tells: who waits is as early as who loads the page again. Not in a tab
-     * that nobody looks at: a browser has few connections. */
-    hearResume() {
-        const { run } = this
-        if (run?.data?.sale?.phase === "paused" && !document.hidden) {
-            this.stream ??= listen(`${run.path}/events`, sale => {
-                if (sale.phase === "paused") return
-                this.stream = this.stream.close()
-                if (this.run.watch) this.showView({ body: sale })
-                else this.ask()
-            })
-        } else {
-            this.stream = this.stream?.close()
-        }
+        followPause(this)
     }
 
     /* The gateway closes idle connections, and a crowd that reconnected at the opening would make it wait for their handshakes.

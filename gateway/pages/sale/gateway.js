@@ -10,7 +10,9 @@ export async function call(method, path, { token, key, body, first, lasting } = 
     if (key) headers["Idempotency-Key"] = key
     if (first) headers["Holdfast-First-Try"] = "1" /* so the gateway can refuse it by itself */
     if (body) headers["Content-Type"] = "application/json"
-    /* With "no-store", Chromium would repeat each preflight. A buyer's own responses forbid caching anyway. */
+    /* With "no-store", Chromium would repeat each preflight. A buyer's own responses forbid caching anyway.
+     * A poll needs it, although browsers then send "no-cache", which a CDN must ignore: the browser's own cache would return
+     * the previous view while it revalidates, or for hours if a CDN has raised max-age. */
     const cache = lasting || token ? "default" : "no-store"
     const end = new AbortController()
     setTimeout(() => end.abort(), PATIENCE_MS) /* without any effect on an answer that is there */
@@ -27,13 +29,6 @@ export async function call(method, path, { token, key, body, first, lasting } = 
     } catch {
         return { status: 0, asked }
     }
-}
-
-/* Calls `heard` with the sale, at first and after each change. Gives what has close(). */
-export function listen(path, heard) {
-    const stream = new EventSource(new URL(path, BASE))
-    stream.addEventListener("sale", event => heard(JSON.parse(event.data)))
-    return stream
 }
 
 /* What an answer says of a write: "done"; "refused", for good; "later": nothing happened, try again;

@@ -5,7 +5,7 @@
  * so that a crowd does not ask all at once. All times are the cluster's. */
 import { stateAt } from "./view.js"
 
-const REFRESH_MS = 300000 /* within this time, a buyer sees what staff or another device have changed */
+const REFRESH_MS = 300000 /* between two readings of the status, unless the gateway sets an earlier `watch.until` */
 const CACHED_MS = 7000 /* the greatest age of a view from a cache */
 const PLACE_MS = 1000 /* for each person ahead, between two readings of a position that may have changed */
 const TURN_MS = 0.2 /* for each person ahead, so that many who are served together ask one after the other */

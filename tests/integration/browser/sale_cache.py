@@ -8,6 +8,8 @@ import time
 
 import harness
 from buyers import Buyer, browser, browsers, check_log, orders_of, run
+from clients.large_crowd import gather_crowd
+from clients.metrics import metric
 from clients.times import at
 from earlier_build import build_of
 from clusters.nginx_cache import cache_before
@@ -31,14 +33,23 @@ def cache_url(cluster):
     return f"http://127.0.0.1:{browsers.enter_context(cache_before(GATEWAY_PORT))}"
 
 
-class Page(Buyer):
-    """A tab that has loaded the hosted page through the cache."""
+@functools.cache
+def keep_crowd(stage, _gateway, _period):
+    """Gathers it once for each gateway process and period."""
+    gather_crowd(stage)
 
-    def __init__(self, cluster, driver, sale, user, sees, **claims):
+
+class Page(Buyer):
+    """A tab that has loaded the hosted page through the cache, by default in a large crowd."""
+
+    def __init__(self, cluster, driver, sale, user, sees, in_crowd=True, **claims):
         super().__init__(driver, cluster.stage)
         self.cluster, self.path = cluster, f"/v1/sales/{sale}"
         driver.get("about:blank")
-        driver.get(f"{cache_url(cluster)}/s/{sale}#token={self.stage.user_token(user, **claims) if user else ''}")
+        url = cache_url(cluster)
+        if in_crowd:
+            keep_crowd(self.stage, self.stage.gateway, time.monotonic() // 120)
+        driver.get(f"{url}/s/{sale}#token={self.stage.user_token(user, **claims) if user else ''}")
         self.wait(sees)
 
     def count(self, path):
@@ -107,22 +118,51 @@ def test_opening_and_returned_unit(cluster, driver, _):
 
 
 def test_resumed_sale(cluster, driver, _):
-    """The page has arrived during the pause. The second time, the gateway has no event stream for it."""
+    """The page has arrived during the pause. It holds no connection to the gateway."""
     stage = cluster.stage
     put_sale(stage, "break", 1)
     manage(stage, "POST", "/v1/sales/break/pause")
     page = Page(cluster, driver, "break", "ann", "paused")
     page.join_a_crowd()
     page.run("clearTimeout(e.next)")
+    page.await_polls()
+    assert metric(stage, "holdfast_sale_listeners") == 0
     manage(stage, "POST", page.path + "/resume")
     page.wait("open")
     manage(stage, "POST", page.path + "/pause")
     page.wait("paused")
-    page.run("e.stream.close()")
     manage(stage, "POST", page.path + "/resume")
     page.wait("open")
     assert page.questions() == 1
     assert page.states() == ["paused", "open", "paused", "open"]
+
+
+def test_pause_in_other_states(cluster, driver, _):
+    """A visitor and a buyer with an order also learn of its end from the view, without their usual timer."""
+    stage = cluster.stage
+    put_sale(stage, "halt", 5)
+    order(stage, "halt", "bob")
+    for user, state in ((None, "signin"), ("bob", "pending")):
+        manage(stage, "POST", "/v1/sales/halt/pause")
+        page = Page(cluster, driver, "halt", user, state)
+        phase = functools.partial(page.run, "return e.run.data.sale.phase")
+        cluster.wait("the page shows the pause", lambda phase=phase: phase() == "paused")
+        page.run("clearTimeout(e.next); e.schedule = () => {}")
+        page.await_polls()
+        questions = page.questions()
+        page.await_polls()
+        assert page.questions() == questions and metric(stage, "holdfast_sale_listeners") == 0
+        manage(stage, "POST", page.path + "/resume")
+        cluster.wait("the page shows its end", lambda phase=phase: phase() == "open")
+        cluster.wait("the quick polls end", functools.partial(page.run, "return !e.run.followsPause"))
+
+
+def test_order_by_the_shop(cluster, driver, _):
+    """Even in a large crowd, the page shows it while there is time to pay."""
+    put_sale(cluster.stage, "phoned", 5, payment_timeout_ms=40000)
+    page = Page(cluster, driver, "phoned", "ann", "open")
+    order(cluster.stage, "phoned", "ann")
+    page.wait("pending")
 
 
 def test_turn(cluster, driver, _):
@@ -260,7 +300,7 @@ def test_page_of_release_0_4(cluster, driver, _):
     restart_gateway(cluster, str(build_of("230a38fc", pathlib.Path(harness.build())) / "gateway/holdfast-gateway"))
     try:
         manage(stage, "PATCH", "/v1/sales/old", SHORT_TURNS)
-        page = Page(cluster, driver, "old", "ann", "line")
+        page = Page(cluster, driver, "old", "ann", "line", in_crowd=False)
     finally:
         restart_gateway(cluster, current)
     driver.refresh()
@@ -268,6 +308,39 @@ def test_page_of_release_0_4(cluster, driver, _):
     assert page.run("return !e.poll"), "this is the present page"
     cluster.ctl("sku", "adjust", "old", "+1")
     page.wait("turn")
+
+
+def test_page_of_release_0_5(cluster, driver, _):
+    """After the upgrade, that release's page also shows an order that the shop has placed."""
+    stage = cluster.stage
+    put_sale(stage, "last", 5)
+    current = stage.gateway_path
+    restart_gateway(cluster, str(build_of("ebd44226", pathlib.Path(harness.build())) / "gateway/holdfast-gateway"))
+    try:
+        page = Page(cluster, driver, "last", "ann", "open", in_crowd=False)
+    finally:
+        restart_gateway(cluster, current)
+    assert page.run("return e.ask().then(() => 'stream' in e)"), "this is the present page"
+    order(stage, "last", "ann")
+    page.wait("pending")
+
+
+def test_gateways_of_earlier_releases(cluster, driver, _):
+    """During an upgrade, the present page follows a pause at them."""
+    stage = cluster.stage
+    current = stage.gateway_path
+    for commit in ("ebd44226", "230a38fc"):
+        program = str(build_of(commit, pathlib.Path(harness.build())) / "gateway/holdfast-gateway")
+        put_sale(stage, commit, 5)
+        manage(stage, "POST", f"/v1/sales/{commit}/pause")
+        page = Page(cluster, driver, commit, "ann", "paused", in_crowd=False)
+        restart_gateway(cluster, program)
+        try:
+            page.run("return e.ask().then(() => clearTimeout(e.next))")
+            manage(stage, "POST", page.path + "/resume")
+            page.wait("open")
+        finally:
+            restart_gateway(cluster, current)
 
 
 if __name__ == "__main__":

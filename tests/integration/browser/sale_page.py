@@ -480,7 +480,22 @@ def test_pause(cluster, driver, shop):
     control("/v1/sales/pause/resume")
     for buyer in buyers.values():
         buyer.wait("open")
-        assert buyer.run("return !e.stream"), "it still holds a connection"
+        cluster.wait("the quick polls end", functools.partial(buyer.run, "return !e.run.followsPause"))
+
+
+def test_the_shop_acts_for_the_buyer(cluster, driver, shop):
+    """The public sale shows none of this, and the buyer does not touch the page."""
+    stage = cluster.stage
+    put_sale(cluster, "by-shop", eligibility_required=True)
+    buyer = visit(driver, stage, "by-shop", "ann", sees="eligibility")
+    stage.expect(201, "POST", "/v1/sales/by-shop/eligibilities", {"user_id": "ann"}, who="backend")
+    buyer.wait("open")
+    assert stage.place("by-shop", "ann", "by-shop").status == 201
+    buyer.wait("pending")
+    put_sale(cluster, "entered", allocation="line")
+    buyer = visit(driver, stage, "entered", "ann", sees="enter_line")
+    stage.expect(201, "POST", "/v1/sales/entered/entries", {"user_id": "ann", "sku": "A", "quantity": 1}, who="backend")
+    buyer.wait("turn")
 
 
 def test_who_and_what_is_not_known(cluster, driver, shop):

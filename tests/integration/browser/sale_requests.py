@@ -18,6 +18,7 @@ import time
 
 import harness
 from buyers import browser
+from clients.large_crowd import gather_crowd
 from clients.sale_tab import EarlierTab
 from clients.waiting_shop import DRAW, DROP, FAR_BACK, LINE, WaitingShop
 from cluster import Cluster
@@ -215,6 +216,7 @@ def main():
         origin, driver = serve(stack, folder), stack.enter_context(browser())
         stages = {release: stack.enter_context(Cluster(build, nodes=1, gateway_options=["--allow-origin", origin])).stage
                   for release, build in builds.items()}
+        gather_crowd(stages["current"])
         opens_s = time.time() + WAIT_S
         shops = {release: WaitingShop(stage, opens_s, opens_s - DRAW_S, {DROP: 1, LINE: 0, DRAW: 0})
                  for release, stage in stages.items()}

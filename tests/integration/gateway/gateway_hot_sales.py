@@ -10,6 +10,7 @@ import signal
 import time
 
 import harness  # noqa: F401
+from clients.large_crowd import gather_crowd, refresh_ms
 from clients.metrics import metric, metrics
 from clients.times import timestamp, unix_time
 from clusters.gateway import run_gateway_tests
@@ -295,6 +296,26 @@ def test_listeners_who_do_not_read(stage):
         pass
     while deaf.event()[1]["title"] != last:
         pass
+
+
+def test_waiting_pages_share_a_budget(stage):
+    """The crowd comes through one worker, and both know of it."""
+    def refreshes_ms(sale):
+        with stage.connect("public") as one, stage.connect("public") as other:
+            return [refresh_ms(stage.expect(200, "GET", f"/v1/sales/{sale}/me", who="user:waiter", wire=wire).json)
+                    for wire in (one, other)]
+
+    stage.restart("--workers", "2")
+    stage.put_sale("calm", ["A"])
+    stage.put_sale("members", ["A"], eligibility_required=True)
+    stage.put_sale("hurried", ["A"], payment_timeout_ms=120000)
+    stage.put_sale("turns", ["A"], allocation="line", line_payment_timeout_ms=120000)
+    for sale in ("calm", "hurried", "turns"):
+        assert refreshes_ms(sale) == [5000, 5000], sale
+    assert max(refreshes_ms("members")) <= 30000
+    gather_crowd(stage)
+    assert min(refreshes_ms("calm") + refreshes_ms("members")) >= 300000
+    assert all(55000 < ms < 60000 for ms in refreshes_ms("hurried") + refreshes_ms("turns"))
 
 
 def prepare(stage):

@@ -1,4 +1,4 @@
-"""The connections and requests of a buyer in Chromium. Needs root, for a network of its own.
+"""The connections and requests of a buyer of a large crowd in Chromium. Needs root, for a network of its own.
 
     buyer_connections.py BUILD [NAME …]   only the tests with these names
 """
@@ -15,6 +15,7 @@ import harness
 import hosts
 from buyers import Buyer, browser, put_sale, trust
 from clients import whole_buyer
+from clients.large_crowd import gather_crowd
 from clients.metrics import parse_metrics
 from clients.times import at
 from clients.whole_buyer import CONNECT, RESUME
@@ -66,6 +67,7 @@ def buy(is_embedded):
         stage.start_gateway("--http2", "--access-log", str(log), "--allow-origin", f"http://127.0.0.1:{SHOP_PORT}",
                             nodes=cluster.endpoints())
         stage.wait_ready()
+        gather_crowd(stage)
         before = handshakes(stage)
 
         buyer.driver.get(embed(stack, cluster) if is_embedded else
@@ -81,7 +83,7 @@ def buy(is_embedded):
 
         def paths():
             found = [line["path"] for line in map(json.loads, log.read_text().splitlines()) if "path" in line]
-            found = [path for path in found if path not in ("/metrics", "/readyz")]
+            found = [path for path in found if path not in ("/metrics", "/readyz") and "/crowd" not in path]
             with contextlib.suppress(ValueError):
                 return found[:found.index("/v1/sales/launch/me", found.index(whole_buyer.ORDER)) + 1]
             return None

@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "gateway/api/sales/buyer_state.h"
+#include "gateway/api/sales/crowd.h"
 #include "gateway/api/sales/line_estimate.h"
 #include "gateway/api/sales/pace.h"
 #include "proto/record/words.h"
@@ -607,11 +608,12 @@ static void test_a_crowd_is_spread(void **state)
 
 static uint64_t longest_delay_ms(struct pace *p, uint64_t round, int users)
 {
+    static struct crowd crowd;
     uint64_t longest_ms = 0;
     for (int i = 0; i < 50000; i++) {
         char user[16];
         snprintf(user, sizeof user, "u%d", i % users);
-        uint64_t delay_ms = pace_delay_ms(p, round * PACE_ROUND_MS, user);
+        uint64_t delay_ms = pace_delay_ms(p, crowd_count(&crowd, round * CROWD_ROUND_MS, user));
         longest_ms = delay_ms > longest_ms ? delay_ms : longest_ms;
     }
     return longest_ms;
@@ -623,9 +625,43 @@ static void test_delays_grow_with_the_crowd(void **state)
     static struct pace p;
     pace_init(&p, 1, 2);
     assert_int_equal(longest_delay_ms(&p, 0, 1), 0);
-    assert_in_range(longest_delay_ms(&p, 0, 50000), 19000, 20000);
-    assert_in_range(longest_delay_ms(&p, 1, 1), 19000, 20000);
+    assert_in_range(longest_delay_ms(&p, 0, 50000), 9500, 10000);
+    assert_in_range(longest_delay_ms(&p, 1, 1), 9500, 10000);
+    assert_in_range(longest_delay_ms(&p, 0, 1), 9500, 10000); /* a worker's clock lags */
     assert_int_equal(longest_delay_ms(&p, 2, 1), 0);
+}
+
+static void test_refreshes_share_a_budget(void **state)
+{
+    (void)state;
+    assert_int_equal(pace_refresh_ms(1, 5000, 450000), 5000);
+    assert_int_equal(pace_refresh_ms(100, 5000, 450000), 5000);
+    assert_int_equal(pace_refresh_ms(1200, 5000, 450000), MINUTE_MS);
+    for (uint32_t crowd = 6000; crowd <= CROWD_MAX; crowd += 1000) {
+        assert_true(pace_refresh_ms(crowd, 5000, CROWD_ROUND_MS) >= CROWD_ROUND_MS);
+    }
+}
+
+static void test_a_refresh_leaves_time_to_pay(void **state)
+{
+    (void)state;
+    Holdfast__Sale sale = {.payment_timeout_ms = 120000};
+    assert_int_equal(buyer_refresh_limit_ms(&sale), 60000);
+    sale.line_payment_timeout_ms = 900000;
+    assert_int_equal(buyer_refresh_limit_ms(&sale), 60000);
+    sale.line_payment_timeout_ms = 30000;
+    assert_int_equal(buyer_refresh_limit_ms(&sale), 15000);
+
+    for (uint32_t crowd = 1; crowd <= CROWD_MAX; crowd *= 2) {
+        uint64_t delay_ms = (uint64_t)crowd * 1000 / PACE_PER_SECOND;
+        uint64_t refresh_ms = pace_refresh_ms(crowd, CROWD_ROUND_MS, MINUTE_MS);
+        if (crowd < 190000) {
+            assert_int_equal(refresh_ms + delay_ms + 1000, MINUTE_MS);
+        }
+        /* No timeout makes a crowd overload the nodes. */
+        uint64_t mean_ms = pace_refresh_ms(crowd, 0, 0) + delay_ms / 2;
+        assert_true(mean_ms >= 500 && (uint64_t)crowd * 1000 / mean_ms <= PACE_PER_SECOND);
+    }
 }
 
 /* state NULL: the page must keep asking. */
@@ -710,6 +746,8 @@ int main(void)
         cmocka_unit_test(test_a_draw_is_heard_of),
         cmocka_unit_test(test_a_crowd_is_spread),
         cmocka_unit_test(test_delays_grow_with_the_crowd),
+        cmocka_unit_test(test_refreshes_share_a_budget),
+        cmocka_unit_test(test_a_refresh_leaves_time_to_pay),
         cmocka_unit_test(test_who_can_watch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -178,6 +178,9 @@ export interface paths {
          *     - `watch.delay_ms` after `watch.until`, or after a change of the sale's `version` or `eligibility_exhausted`.
          *     - After the buyer has acted, when the page gets the focus, and every five minutes.
          *
+         *     The public sale does not show what your back end does for one buyer, so `watch.until` is only
+         *     seconds away while few buyers wait (docs/guides/sale-page.md).
+         *
          *     A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
          *     `?min_index=` (docs/reference/http-api.md). The figures in `sale` include the `order` in the same response and
          *     everything up to the response's `Holdfast-Log-Index`.
