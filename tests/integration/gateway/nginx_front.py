@@ -16,6 +16,7 @@ import subprocess
 import threading
 
 import harness
+from clients.metrics import metric
 from clients.web import fetch
 from clusters.gateway import run_gateway_tests
 from clusters.signals import frozen
@@ -28,6 +29,7 @@ from processes import PATIENCE_S, Process, free_port, wait
 EXAMPLE = harness.ROOT / "packaging/examples/nginx/holdfast.conf"
 GUIDE = harness.ROOT / "docs/guides/sale-page.md"
 SHOPS = ("https://one.example", "https://two.example")
+POLL = {"Cache-Control": "no-cache", "Pragma": "no-cache"}  # as a browser sends it
 
 
 class Front:
@@ -54,7 +56,7 @@ class Front:
                             for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         pathlib.Path(self.folder, "nginx.conf").write_text(
             f"daemon off; master_process off; pid {self.folder}/pid; error_log stderr warn;\n"
-            f"events {{ worker_connections 1024; }}\nhttp {{ access_log off;\n{temporary}{text}}}\n")
+            f"events {{ worker_connections 768; }}\nhttp {{ access_log off;\n{temporary}{text}}}\n")
         self.process = Process("nginx", ["nginx", "-p", self.folder, "-c", "nginx.conf"])
         stage.processes.append(self.process)
         self.tls = ssl.create_default_context(cafile=f"{self.folder}/crt")
@@ -197,11 +199,29 @@ def test_a_retry_is_no_first_try(stage):
     assert marks == ["1", None], marks
 
 
+def test_event_streams_leave_room_for_orders(stage):
+    """Pages of earlier releases open them during a pause. Without a limit, 384 take all that Debian gives a worker."""
+    front = Front(stage, [stage.ports["public"]] * 2, f'include "{RULES}";\n')
+    with contextlib.ExitStack() as stack:
+        for number in range(105):
+            wire = stack.enter_context(front.connect())
+            wire.send(stage.request_bytes("GET", "/v1/sales/open/events"))
+            start = wire.socket.recv(4096)
+            assert start.startswith(b"HTTP/1.1 200") and b"text/event-stream" in start, start
+            assert start.endswith(b"\nretry: 10000\n\n") == (number >= 100), (number, start)
+        assert metric(stage, "holdfast_sale_listeners") == 100
+        assert stage.place("open", "ann", "beside-streams", wire=stack.enter_context(front.connect())).status == 201
+
+
+def expression_of(pattern):
+    return pattern.replace("*", ".*").replace("{sale}", "[^/]+")
+
+
 def cache_rule(pattern, key, ignored):
-    """A rule of a CDN with a minimum TTL of an hour, as a location of nginx. key None: it does not cache."""
-    caching = "" if key is None else (f'proxy_cache holdfast_cache; proxy_cache_key "$uri|{key}"; proxy_cache_valid 200 1h; '
-                                      f"proxy_ignore_headers {ignored}; add_header X-Cache $upstream_cache_status;")
-    return f"location ~ ^{pattern.replace('*', '.*')}$ {{ proxy_pass http://holdfast; {caching} }}\n"
+    """A rule of a CDN with a minimum TTL of an hour, as a location of nginx."""
+    caching = (f'proxy_cache holdfast_cache; proxy_cache_key "$uri|{key}"; proxy_cache_valid 200 1h; '
+               f"proxy_ignore_headers {ignored}; add_header X-Cache $upstream_cache_status;")
+    return f"location ~ ^{expression_of(pattern)}$ {{ proxy_pass http://holdfast; {caching} }}\n"
 
 
 def rules_of_the_guide():
@@ -209,7 +229,7 @@ def rules_of_the_guide():
     for pattern, key in re.findall(r"^\| `(\S+)` \| (.*?) \|", section, re.M):
         parts = [f"$arg_{name}" if name.islower() else "$http_" + name.lower().replace("-", "_")
                  for name in re.findall(r"`(\S+)`", key)] + ["$args"] * ("query string" in key)
-        yield pattern, None if key == "Do not cache" else "|".join(parts)
+        yield pattern, "|".join(parts)
 
 
 def cdn_with(stage, rules):
@@ -228,12 +248,17 @@ def check_buyers_are_kept_apart(stage, cdn, sale):
 
 def test_the_cdn_rules_of_the_guide(stage):
     """Through a cache that heeds nothing but these rules, each caller gets what the gateway itself would return."""
-    cdn = cdn_with(stage, [cache_rule(*rule, "Cache-Control Vary") for rule in rules_of_the_guide()])
-    check_buyers_are_kept_apart(stage, cdn, "cached")
+    rules = [cache_rule(*rule, "Cache-Control Vary") for rule in rules_of_the_guide()]
+    check_cdn(stage, cdn_with(stage, rules), "first-match")
+    check_cdn(stage, cdn_with(stage, reversed(rules)), "last-match")
+
+
+def check_cdn(stage, cdn, sale):
+    check_buyers_are_kept_apart(stage, cdn, sale)
     script = "/pages/" + re.search(r"sale-\w+\.js", cdn.get("/holdfast-sale.js").body.decode())[0]
     callers = [stage.authorization("backend"), {}, *({"Origin": shop} for shop in SHOPS), {"Accept-Language": "de"}]
-    for path in ("/holdfast-sale.js", script, "/pages/words-xx.json", "/s/cached", "/s/cached?lang=fr", "/v1/sales/cached",
-                 "/v1/sales/cached/page"):
+    for path in ("/holdfast-sale.js", script, "/pages/words-xx.json", f"/s/{sale}", f"/s/{sale}?lang=fr", f"/v1/sales/{sale}",
+                 f"/v1/sales/{sale}/page"):
         cdn.get(path, **{"Accept-Encoding": "gzip"})
         for headers in callers:
             direct = stage.call("GET", path, headers=headers)
@@ -243,7 +268,7 @@ def test_the_cdn_rules_of_the_guide(stage):
                 allowed = cached.headers.get("access-control-allow-origin")
                 assert allowed == (headers.get("Origin") if path.startswith("/v1/") else "*"), (path, headers, allowed)
             assert cdn.get(path, **headers).headers["x-cache"] == "HIT", (path, headers)
-    for path in ("/v1/time", "/v1/orders", "/v1/sales/cached/me"):
+    for path in ("/v1/time", "/v1/orders", f"/v1/sales/{sale}/me"):
         answer = cdn.get(path, **stage.authorization("user:ann"))
         assert answer.status == 200 and "x-cache" not in answer.headers, (path, answer.status, answer.headers)
 
@@ -251,13 +276,12 @@ def test_the_cdn_rules_of_the_guide(stage):
 def test_the_packaged_cache_rules(stage):
     """They are those of the guide, and work in the example as their first lines say."""
     text = RULES.read_text().replace("$holdfast_lang", "$arg_lang")
-    packaged = [(pattern.replace(".*", "*"), key or None) for pattern, key in
-                re.findall(r'location ~ \^(\S+)\$ {[^}"]*(?:"\$holdfast_path\|(.*?)")?', text)]
-    assert [*packaged, ("*", None)] == list(rules_of_the_guide()), packaged
+    packaged = re.findall(r'location ~ \^(\S+)\$ {[^}"]*(?:"\$holdfast_path\|(.*?)")?', text)
+    assert packaged == [(expression_of(pattern), key) for pattern, key in rules_of_the_guide()], packaged
     cdn = cdn_with(stage, [f'include "{RULES}"; add_header X-Cache $upstream_cache_status;\n'])
     check_buyers_are_kept_apart(stage, cdn, "packaged")
     for path in ("/v1/sales/packaged", "/s/packaged", "/holdfast-sale.js"):
-        wait(f"{path} is cached", lambda path=path: cdn.get(path).headers["x-cache"] == "HIT")
+        wait(f"{path} is cached", lambda path=path: cdn.get(path, **POLL).headers["x-cache"] == "HIT")
 
 
 def test_nobody_chooses_the_page_of_others(stage):
