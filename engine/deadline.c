@@ -15,6 +15,7 @@
 
 #include "base/failpoint.h"
 #include "engine/cluster/database.h"
+#include "engine/cluster/order_evict.h"
 #include "engine/event_queue.h"
 #include "engine/lease.h"
 #include "engine/orders/idempotency.h"
@@ -89,6 +90,10 @@ static bool retire_one(struct engine *e)
         sale_retire_step(e, due_heap_first(&e->sale_ends));
         return true;
     }
+    if (order_evict_due_ms(e) <= now) { /* last, because the others may free enough room */
+        order_evict_step(e);
+        return true;
+    }
     return false;
 }
 
@@ -123,6 +128,7 @@ int64_t engine_next_due_ms(const struct engine *e)
         due_heap_first_due(&e->lease_ends),
         due_heap_first_due(&e->denial_ends),
         retiring_due(e),
+        order_evict_due_ms(e),
         due_heap_first_due(&e->answer_ends),
         due_heap_first_due(&e->sale_ends),
         due_heap_first_due(&e->stock_reports),

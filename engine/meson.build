@@ -14,7 +14,7 @@ engine_sources = files(
   'orders/order_exchange.c', 'orders/order_extras.c', 'orders/refund_plan.c', 'orders/unit_worth.c',
   'payments/payment.c', 'payments/payment_part.c', 'payments/payment_refund.c', 'payments/payment_regain.c',
   'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
-  'cluster/database.c', 'cluster/format.c', 'cluster/limits.c',
+  'cluster/database.c', 'cluster/format.c', 'cluster/limits.c', 'cluster/order_evict.c',
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',
   'audit_details.c', 'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',
   'lease.c', 'precondition.c')

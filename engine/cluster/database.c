@@ -17,8 +17,6 @@
 #include "engine/sales/sale.h"
 #include "engine/state/status.h"
 
-#define ROOM_SHARE 16 /* of each table is kept free */
-
 enum result database_set(struct engine *e, const struct command *c, struct reply *r)
 {
     (void)r;
@@ -46,8 +44,13 @@ static bool nearly_full(const struct engine *e, enum table_id id)
     return slab_live(e, id) + max / ROOM_SHARE >= max;
 }
 
+bool orders_need_room(const struct engine *e)
+{
+    return nearly_full(e, TABLE_ORDER) || nearly_full(e, TABLE_USER) ||
+           nearly_full(e, TABLE_MEMBER);
+}
+
 bool orders_may_retire(const struct engine *e)
 {
-    return has_database(e) || nearly_full(e, TABLE_ORDER) || nearly_full(e, TABLE_USER) ||
-           nearly_full(e, TABLE_MEMBER);
+    return has_database(e) || orders_need_room(e);
 }

@@ -138,10 +138,11 @@ static bool is_reached(const struct engine *e, const struct limit_use *u)
 static enum limit_level level_of(const struct engine *e, const struct limit_use *u)
 {
     uint64_t near = goes_away_by_itself(u->limit) ? NEAR_PERCENT_TRANSIENT : NEAR_PERCENT;
-    return can_be_forgotten(e, u->limit)    ? LIMIT_LEVEL_ROOM
-           : is_reached(e, u)               ? LIMIT_LEVEL_REACHED
-           : u->used * 100 >= u->max * near ? LIMIT_LEVEL_NEAR
-                                            : LIMIT_LEVEL_ROOM;
+    uint64_t needed = u->used - (u->limit == LIMIT_ORDERS ? e->recalled.count : 0);
+    return can_be_forgotten(e, u->limit)   ? LIMIT_LEVEL_ROOM
+           : is_reached(e, u)              ? LIMIT_LEVEL_REACHED
+           : needed * 100 >= u->max * near ? LIMIT_LEVEL_NEAR
+                                           : LIMIT_LEVEL_ROOM;
 }
 
 void engine_read_limits(const struct engine *e, struct limit_use out[static LIMITS_COUNT])

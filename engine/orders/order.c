@@ -225,6 +225,13 @@ void order_retire(struct engine *e, uint32_t slot)
         due_heap_put(&e->retiring, slot, due_ms);
         return;
     }
+    order_forget(e, slot);
+}
+
+void order_forget(struct engine *e, uint32_t slot)
+{
+    const struct order *o = order_at(e, slot);
+    uint32_t member = o->member;
     if (!event_release(e, o->last_event)) {
         return; /* it goes on with the next step */
     }
@@ -247,6 +254,9 @@ void order_retire(struct engine *e, uint32_t slot)
     }
     if (!order_has_key(o)) {
         recall_note_left(e, o->id);
+        if (order_is_evictable(o)) {
+            due_heap_remove(&e->recalled, slot);
+        }
     } else {
         map_remove(&e->keys, slot);
     }

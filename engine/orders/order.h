@@ -38,5 +38,7 @@ uint32_t order_first_sku(const struct engine *e, const struct order *o);
 void order_placed_reply(const struct engine *e, uint32_t slot, struct reply *r);
 /* The order's retention is over: forgets it, or waits on when its sale goes on longer. */
 void order_retire(struct engine *e, uint32_t slot);
+/* Removes a finished order whose events PostgreSQL has. If many events must be released first, this takes several calls. */
+void order_forget(struct engine *e, uint32_t slot);
 
 #endif

@@ -10,7 +10,7 @@
  * What returns is the record as it was when it left: lines, user, counts. Its units stop counting as
  * sold_retired, for they are those of an order in memory again. No event tells of it, and the key that
  * it was placed under stays forgotten. Then it leaves like any finished order; its retention counts
- * from the recall.
+ * from the recall. It leaves earlier if its room is needed (order_evict.c).
  *
  * A recall may be late: another one was faster, the order changed, and has left again. What this one
  * carries is older then, and would undo the change. So each order that leaves a second time notes the
@@ -27,6 +27,7 @@
  * are not deleted before that. */
 #include "engine/orders/order_recall.h"
 
+#include "engine/cluster/order_evict.h"
 #include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
@@ -224,6 +225,9 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     sale_count_recalled(e, sale);
     map_insert(&e->orders, order_hash(e, o->id), slot);
     due_heap_put(&e->retiring, slot, o->due_ms);
+    if (rule_in_force(e, RULE_RECALLED_ORDERS_MAKE_ROOM)) {
+        order_evict_enqueue(e, slot);
+    }
     return RESULT_OK;
 }
 

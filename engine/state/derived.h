@@ -176,7 +176,13 @@ static inline struct hash128 idempotency_key_at(const struct engine *e, uint32_t
  * another: the answer to that command has the key; and of one of a rehearsal that was cleared. */
 static inline bool order_has_key(const struct order *o)
 {
-    return o->key.low != 0 || o->key.high != 0 || o->fingerprint != 0;
+    return o->key.low != 0 || o->key.high != 0;
+}
+
+/* Whether it came back from PostgreSQL in format 8 or later. */
+static inline bool order_is_evictable(const struct order *o)
+{
+    return !order_has_key(o) && o->recalled_ms != 0;
 }
 
 static inline uint32_t answer_value(const struct engine *e, uint32_t slot)

@@ -35,6 +35,7 @@
     QUEUE(right_ends,    member_more,  x->ends_ms != 0,                    x->ends_ms,      r->eligibilities_max, 2) \
     QUEUE(turns_due,     sku_more,     x->has_turns != 0,                  x->turns_ms,     r->skus_max, 2) \
     QUEUE(draws_due,     sale_line,    draw_due_ms(x) != 0,                draw_due_ms(x),  r->sales_max, 2) \
+    QUEUE(recalled,      order,        order_is_evictable(x),              x->recalled_ms,  r->orders_max, 8) \
     QUEUE(returned,      returnable,   x->returned != 0,                   (int64_t)x->returned, RETURNABLES_MAX(r), 2)
 /* clang-format on */
 

@@ -8,7 +8,7 @@ struct engine;
 struct memory;
 
 /* The indexes are rebuilt in this many independent parts. */
-#define ENGINE_LOAD_PARTS 23u
+#define ENGINE_LOAD_PARTS 24u
 
 /* Lays out maps and queues; later: for those of later formats. */
 void indexes_place(struct engine *e, struct memory *first, struct memory *later);

@@ -363,9 +363,12 @@ struct sku_kept {
 _Static_assert(sizeof(struct sku_kept) == 24, "no padding");
 
 struct order {
-    uint64_t id;          /* 0: free */
-    struct hash128 key;   /* hash of (scope, key) */
-    uint64_t fingerprint; /* of the command that placed it */
+    uint64_t id;        /* 0: free */
+    struct hash128 key; /* hash of (scope, key) */
+    union {
+        uint64_t fingerprint; /* with a key: of the command that placed it */
+        int64_t recalled_ms;  /* without: its place in the queue of order_evict.c, or 0 */
+    };
     int64_t created_ms, pay_by_ms, changed_ms;
     uint64_t changed_index;
     int64_t due_ms; /* pending: pay_by_ms; finished: when to leave memory */

@@ -56,6 +56,7 @@ struct engine {
     struct map references; /* of the newest order with each */
     struct map refund_notes, refund_totals;
     struct due_heap pending, retiring; /* orders: reservations; finished ones */
+    struct due_heap recalled;          /* finished orders that can be evicted */
     struct due_heap lease_ends, denial_ends, answer_ends, sale_ends;
     struct due_heap stock_reports;  /* SKUs */
     struct due_heap right_ends;     /* members whose right ends */

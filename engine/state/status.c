@@ -44,6 +44,17 @@ struct wanted_user engine_wanted_user(const struct engine *e)
     return e->wanted_user;
 }
 
+struct str engine_wanted_owner(const struct engine *e, uint64_t order)
+{
+    const struct command *c = &e->window[e->position % WINDOW].command;
+    return command_order(c) == order ? command_owner(c) : STR_LITERAL("");
+}
+
+bool engine_can_evict_orders(const struct engine *e)
+{
+    return e->recalled.count > 0;
+}
+
 bool engine_is_on_hold(const struct engine *e)
 {
     return e->root->lease_token != 0 && hold_mark_distance(e->root) == 0;

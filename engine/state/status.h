@@ -40,6 +40,10 @@ struct wanted_user {
     struct str sale, user;
 };
 struct wanted_user engine_wanted_user(const struct engine *e);
+/* Likewise for a reply callback: the user who must own this order for the command to succeed; empty if anybody may. */
+struct str engine_wanted_owner(const struct engine *e, uint64_t order);
+/* Whether memory has recalled orders that will leave it when their room is needed. */
+bool engine_can_evict_orders(const struct engine *e);
 /* The state was restored from a backup (engine_rebase), and its time has not moved since. The leader acts on it
  * (server/group/hold.h), and the gate for units knows repeated commands by it. */
 bool engine_is_on_hold(const struct engine *e);

@@ -5,7 +5,10 @@
  *                          └── a second ────┴────────▶ failed ◀─────────┘ no room, does not fit
  *
  * An order whose place is taken by another one waits: its command is BUSY and comes again. The totals of a user take the
- * place of the order that needs them. */
+ * place of the order that needs them.
+ *
+ * An order that was read for a user who does not own it is not proposed, and its place is free again. Its owner is noted
+ * elsewhere, because another order can take the place before the command comes again. */
 #include "server/group/recalls.h"
 
 #include <inttypes.h>
@@ -24,6 +27,14 @@
 
 #define FAILED_MS 1000 /* commands that come again meanwhile are told at once */
 
+#define OWNERS_MAX 1024 /* the oldest note gives way, and its order is read again */
+#define OWNER_MS   5000 /* a note is valid for so long: an erasure changes the owner */
+
+struct owner_note {
+    uint64_t order, until_ms;
+    char user[ID_SIZE_MAX + 1];
+};
+
 enum recall_state { RECALL_FREE, RECALL_WANTED, RECALL_READING, RECALL_PROPOSED, RECALL_FAILED };
 
 struct recall {
@@ -33,9 +44,10 @@ struct recall {
     uint64_t read_index; /* it was not in memory then, and is read after it */
     bool with_consumed;  /* it is read for format 5 */
     uint64_t failed_ms;
-    struct reply refusal; /* RECALL_FAILED: what commands get */
-    bool absent;          /* RECALL_PROPOSED: PostgreSQL does not have it */
-    bool of_user;         /* the order is in memory, and these are wanted: */
+    char asker[ID_SIZE_MAX + 1]; /* the user who must own it; empty: anybody may */
+    struct reply refusal;        /* RECALL_FAILED: what commands get */
+    bool absent;                 /* RECALL_PROPOSED: PostgreSQL does not have it */
+    bool of_user;                /* the order is in memory, and these are wanted: */
     struct user_totals totals;
     struct submit_work work;
     struct submit_outcome outcome;
@@ -46,6 +58,7 @@ struct recalls {
     uint32_t wanted;
     struct recall_figures figures;
     struct recall places[RECALLS_MAX];
+    struct owner_note owners[OWNERS_MAX];
 };
 
 static struct recall *place_of(struct recalls *r, uint64_t order)
@@ -79,6 +92,30 @@ static struct recall *recall_of(struct recalls *r, const struct submit_work *wor
     return offset < sizeof r->places ? &r->places[offset / sizeof r->places[0]] : NULL;
 }
 
+static void note_owner(struct recalls *r, uint64_t order, struct str user)
+{
+    struct owner_note *note = &r->owners[r->figures.forbidden_total++ % OWNERS_MAX];
+    note->order = order;
+    note->until_ms = uv_now(r->group->loop) + OWNER_MS;
+    (void)str_copy(note->user, sizeof note->user, user);
+}
+
+static bool is_stranger(struct str asker, struct str owner)
+{
+    return asker.len > 0 && !str_equal(asker, owner);
+}
+
+static bool is_known_stranger(const struct recalls *r, uint64_t order, struct str asker)
+{
+    for (uint32_t i = 0; asker.len > 0 && i < OWNERS_MAX; i++) {
+        const struct owner_note *note = &r->owners[i];
+        if (note->order == order && uv_now(r->group->loop) < note->until_ms) {
+            return is_stranger(asker, str_from(note->user));
+        }
+    }
+    return false;
+}
+
 Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *work,
                                 struct reply *reply)
 {
@@ -89,6 +126,13 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
         r->figures.away_total += away ? 1 : 0;
         return HOLDFAST__STATUS__STATUS_OK; /* as it is */
     }
+    struct str asker = engine_wanted_owner(g->engine, reply->order);
+    if (is_known_stranger(r, reply->order, asker)) {
+        reply->result = RESULT_FORBIDDEN;
+        reply->flags |= REPLY_STOCK_HIDDEN; /* the reply has no figures */
+        reply->order = 0;
+        return HOLDFAST__STATUS__STATUS_OK;
+    }
     bool failed = x->state == RECALL_FAILED && uv_now(g->loop) - x->failed_ms < FAILED_MS;
     if (failed && x->order == reply->order) {
         reply->result = x->refusal.result;
@@ -98,6 +142,7 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
     if (x->state == RECALL_FREE || x->state == RECALL_FAILED) {
         x->owner = r;
         x->order = reply->order;
+        (void)str_copy(x->asker, sizeof x->asker, asker);
         x->of_user = reply->detail == ARCHIVED_USER;
         if (x->of_user) {
             user_totals_init(&x->totals, engine_wanted_user(g->engine));
@@ -191,6 +236,10 @@ static void read_cb(void *ctx, struct archive_answer *answer)
         fail_away(x);
     } else if (x->of_user && !user_totals_add(&x->totals, g->engine, answer)) {
         user_totals_read(&x->totals, g, read_cb, x);
+    } else if (!x->of_user && answer->outcome == ARCHIVE_FOUND &&
+               is_stranger(str_from(x->asker), answer->orders[0].user)) {
+        note_owner(x->owner, x->order, answer->orders[0].user);
+        x->state = RECALL_FREE;
     } else if (!x->of_user && !x->with_consumed && engine_format(g->engine) >= 5) {
         want(x); /* the format was raised since it was read */
     } else {
@@ -250,6 +299,9 @@ bool recalls_answered(struct recalls *r, struct submit_work *work)
         return true; /* leadership was lost: another leader recalls it */
     }
     CHECK(reply_decode(&reply, x->outcome.reply, sizeof x->outcome.reply) == 0);
+    if (reply.result == RESULT_CAPACITY && engine_can_evict_orders(r->group->engine)) {
+        return true; /* there will be room soon, and the command asks again */
+    }
     if (reply.result == RESULT_OK) {
         r->figures.recalled_total += x->absent || x->of_user ? 0 : 1;
         r->figures.absent_total += x->absent ? 1 : 0;

@@ -7,6 +7,7 @@
  * recalls_turn asks the archive → COMMAND_ORDER_RECALL is proposed → the command comes again and finds
  * the order. One order is read once, however many commands ask for it.
  * The same happens with the totals of a user (user_totals.h) and COMMAND_USER_RECALL.
+ * A user who does not own the order gets RESULT_FORBIDDEN, and nothing is proposed.
  * As long as no order has left memory, nobody needs to ask: what is not there does not exist.
  *
  * Failure modes: PostgreSQL cannot be asked, or has what the state machine refuses: the command's
@@ -20,7 +21,7 @@
 #define RECALLS_MAX 256 /* at once */
 
 struct recall_figures {
-    uint64_t recalled_total, absent_total, away_total, refused_total;
+    uint64_t recalled_total, absent_total, away_total, refused_total, forbidden_total;
 };
 
 struct recalls;

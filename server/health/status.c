@@ -383,11 +383,13 @@ static void write_recalls(const struct group *g, struct text *t)
     metrics_family(
         t, "holdfast_recalls_total", "counter",
         "Archived orders loaded from PostgreSQL because a command refers to them. Labels: outcome "
-        "(recalled, absent, refused, or away if PostgreSQL was unavailable).");
+        "(recalled, absent, refused, forbidden if another user owns the order, or away if "
+        "PostgreSQL was unavailable).");
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"recalled\"", f->recalled_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"absent\"", f->absent_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"away\"", f->away_total);
     metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"refused\"", f->refused_total);
+    metrics_sample_u64(t, "holdfast_recalls_total", "outcome=\"forbidden\"", f->forbidden_total);
 }
 
 static void write_process(struct node *n, struct text *t)

@@ -44,6 +44,9 @@ test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson
 test('recalled-orders', find_program('python3'), args: [files('recalled_orders.py'), meson.project_build_root()],
   depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
+test('recall-room', find_program('python3'), args: [files('recall_room.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+
 # The proof of a draw a month later. One test: tests/integration/shop/draw_lists.py build test_without_postgres
 test('draw-lists', find_program('python3'), args: [files('draw_lists.py'), meson.project_build_root()],
   depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)

@@ -137,6 +137,7 @@ struct model_order {
     bool has_turn;                /* while it is being placed: nobody is served before */
     bool yields;                  /* likewise: it leaves what any entry waits for */
     bool gone, keyless, was_free; /* keyless: it was recalled, or replaced another */
+    int64_t evictable_since;      /* 0: it stays for its retention */
     enum order_status status;
     uint32_t slot, version;
     uint32_t lines_count;

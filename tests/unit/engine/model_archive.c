@@ -3,6 +3,7 @@
 #include "tests/unit/engine/model_parts.h"
 
 #include "base/check.h"
+#include "proto/format_rules.h"
 #include "proto/record/order_id.h"
 
 static bool can_exist(const struct model *m, uint64_t order)
@@ -103,6 +104,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     }
     o->gone = false;
     o->keyless = true;
+    o->evictable_since = format_has_rule(m->format, RULE_RECALLED_ORDERS_MAKE_ROOM) ? m->time : 0;
     o->was_free = false; /* PostgreSQL does not tell */
     o->held = o->spared = o->restorable = o->ended_unstocked = false;
     o->had_extras = o->extras.count > 0 || o->extras_version != 0;

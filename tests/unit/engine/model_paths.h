@@ -63,6 +63,9 @@
     X(EXCHANGE_GIFTS, "exchange: gifts refused")                                                   \
     X(ADDITIONS_MERGED, "leftover: additions merged")                                              \
     X(LEFTOVER_EXCEEDED, "leftover: exceeded")                                                     \
+    X(EVICTED, "eviction")                                                                         \
+    X(EVICTED_EARLY, "eviction: no grace")                                                         \
+    X(EVICTION_DEFERRED, "eviction: deferred")                                                     \
     X(USER_WANTED, "past: wanted")                                                                 \
     X(USER_RECALLED, "past: recalled")                                                             \
     X(PAST_COUNTED, "past: counted")                                                               \

@@ -19,11 +19,40 @@ static bool is_roomy(uint32_t live, uint32_t max)
     return live + max / 16 < max;
 }
 
+static bool has_room(const struct model *m)
+{
+    return is_roomy(m->order_slots.live, m->limits.orders_max) &&
+           is_roomy(m->user_slots.live, m->limits.users_max) &&
+           is_roomy(model_live_members(m), m->limits.eligibilities_max);
+}
+
+/* Returns when a recalled order must make room, and which one. */
+static int64_t next_eviction(const struct model *m, int *order)
+{
+    const struct model_order *first = NULL;
+    uint32_t count = 0;
+    for (int i = 0; i < m->orders_count; i++) {
+        const struct model_order *o = &m->orders[i];
+        if (o->gone || o->evictable_since == 0) {
+            continue;
+        }
+        count++;
+        if (first == NULL || o->evictable_since < first->evictable_since ||
+            (o->evictable_since == first->evictable_since && o->slot < first->slot)) {
+            first = o;
+            *order = i;
+        }
+    }
+    if (first == NULL || has_room(m)) {
+        return INT64_MAX;
+    }
+    bool waits = count <= m->limits.orders_max / 16 + 2 || first->last_event >= m->events_first;
+    return first->evictable_since + (waits ? 2000 : 0);
+}
+
 static int first_order_to_retire(const struct model *m)
 {
-    if (m->no_database && is_roomy(m->order_slots.live, m->limits.orders_max) &&
-        is_roomy(m->user_slots.live, m->limits.users_max) &&
-        is_roomy(model_live_members(m), m->limits.eligibilities_max)) {
+    if (m->no_database && has_room(m)) {
         return -1;
     }
     int best = -1;
@@ -127,14 +156,9 @@ enum result model_draw_stored(struct model *m, const struct command *c, struct r
     return RESULT_OK;
 }
 
-static void retire_order(struct model *m, int order)
+static void forget_order(struct model *m, int order)
 {
     struct model_order *o = &m->orders[order];
-    int64_t due = model_retention_end(m, o->sale, o->changed);
-    if (due > m->time) {
-        o->due = due;
-        return;
-    }
     if (!release_events(m, o->last_event)) {
         return;
     }
@@ -160,6 +184,29 @@ static void retire_order(struct model *m, int order)
         x->retire_rank = ++m->retire_ranks;
     }
     model_unpark(m, o->sale);
+}
+
+static void retire_order(struct model *m, int order)
+{
+    struct model_order *o = &m->orders[order];
+    int64_t due = model_retention_end(m, o->sale, o->changed);
+    if (due > m->time) {
+        o->due = due;
+        return;
+    }
+    forget_order(m, order);
+}
+
+static void evict_order(struct model *m, int order)
+{
+    struct model_order *o = &m->orders[order];
+    if (o->last_event >= m->events_first) {
+        o->evictable_since = m->time;
+        m->reached[PATH_EVICTION_DEFERRED]++;
+        return;
+    }
+    forget_order(m, order);
+    m->reached[m->time < o->evictable_since + 2000 ? PATH_EVICTED_EARLY : PATH_EVICTED] += o->gone;
 }
 
 static void retire_answer(struct model *m, int answer)
@@ -233,6 +280,8 @@ bool model_retire_one(struct model *m)
         retire_answer(m, answer);
     } else if (sale_due <= m->time) {
         retire_sale(m, sale);
+    } else if (next_eviction(m, &order) <= m->time) {
+        evict_order(m, order);
     } else {
         return false;
     }
@@ -241,7 +290,8 @@ bool model_retire_one(struct model *m)
 
 int64_t model_retire_due(const struct model *m)
 {
-    int64_t due = INT64_MAX;
+    int evicted;
+    int64_t due = next_eviction(m, &evicted);
     int order = first_order_to_retire(m), answer = first_answer_to_retire(m);
     int sale = first_sale_to_retire(m);
     due = order >= 0 && m->orders[order].due < due ? m->orders[order].due : due;

@@ -204,6 +204,10 @@ static void init(struct run *r)
         l->idempotency_max = 300;
         l->events_max += 60;
     }
+    if (r->random.theme == THEME_AFTER_SALE && r->seed % 6 == 2) { /* recalled orders need room */
+        c.init.limits.orders_max = 3 + below(r, 5);
+        c.init.limits.idempotency_retention_ms = 3000;
+    }
     r->index = 1;
     r->random.time_ms = 1000;
     EXPECT(r, apply_command(r->engine, r->index, r->random.time_ms, &c).result == RESULT_OK,

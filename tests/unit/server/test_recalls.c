@@ -20,7 +20,8 @@
 /* ---- state, queue, archive ---- */
 
 static uint64_t applied, in_memory;
-static bool has_every_order;
+static bool has_every_order, can_evict;
+static const char *asker;
 static uint64_t format;
 
 static struct {
@@ -92,6 +93,19 @@ struct wanted_user engine_wanted_user(const struct engine *e)
     return (struct wanted_user){STR_LITERAL("s"), STR_LITERAL("u")};
 }
 
+struct str engine_wanted_owner(const struct engine *e, uint64_t order)
+{
+    (void)e;
+    (void)order;
+    return str_from(asker);
+}
+
+bool engine_can_evict_orders(const struct engine *e)
+{
+    (void)e;
+    return can_evict;
+}
+
 void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,
                          void *ctx)
 {
@@ -143,7 +157,8 @@ static int set_up(void **state)
     applied = 20;
     format = 4;
     in_memory = asked.count = proposed.count = 0;
-    has_every_order = false;
+    has_every_order = can_evict = false;
+    asker = "";
     *state = f;
     return 0;
 }
@@ -357,6 +372,41 @@ static void test_no_room(void **state)
     assert_int_equal(reply.detail, LIMIT_ORDERS);
 }
 
+static void test_room_is_being_made(void **state)
+{
+    struct fixture *f = *state;
+    struct reply reply;
+    can_evict = true;
+    for (unsigned round = 1; round <= 2; round++) {
+        assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_BUSY);
+        recalls_turn(f->recalls);
+        assert_int_equal(asked.count, round);
+        answer(ARCHIVE_FOUND);
+        apply(f, RESULT_CAPACITY, LIMIT_ORDERS);
+    }
+}
+
+static void test_only_the_owner_recalls(void **state)
+{
+    struct fixture *f = *state;
+    struct reply reply;
+    asker = "stranger";
+    ask(f, &reply);
+    recalls_turn(f->recalls);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(proposed.count, 0);
+
+    /* The owner takes the place before the stranger's command comes again. */
+    asker = "u";
+    assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_BUSY);
+    asker = "stranger";
+    assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_OK);
+    assert_int_equal(reply.result, RESULT_FORBIDDEN);
+    recalls_turn(f->recalls);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(proposed.count, 1);
+}
+
 /* Another recall was faster, the order changed and left once more. */
 static void test_read_too_early(void **state)
 {
@@ -399,6 +449,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_none_has_left, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_database_away, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_room, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_room_is_being_made, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_only_the_owner_recalls, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_totals_of_a_user, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_read_too_early, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_leadership_lost, set_up, tear_down),

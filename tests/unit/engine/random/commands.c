@@ -2,6 +2,7 @@
 #include "tests/unit/engine/random/commands.h"
 
 #include "proto/format.h"
+#include "proto/format_rules.h"
 #include "tests/generator/greedy.h"
 
 static const char *const skus[] = {"A", "B", "C", "sku:with:a:longer:name:than:the:others"};
@@ -121,6 +122,22 @@ static bool prepare(struct random_commands *r, uint32_t step, struct command *c)
     return true;
 }
 
+/* Many orders come back at once, as when a sale is called off, so that some must make room. Returns false if none has left. */
+static bool recall_many(struct random_commands *r)
+{
+    uint32_t count = 0;
+    for (int i = 0; i < r->model->orders_count && count < ARRAY_COUNT(r->step); i++) {
+        const struct model_order *o = &r->model->orders[i];
+        if (o->gone && generator_recall(&r->generator, o->id, &r->step[count])) {
+            count++;
+        }
+    }
+    if (count > 0) {
+        r->step_count = count;
+    }
+    return count > 0;
+}
+
 /* A sale closes with an empty shelf, new stock arrives, and an expired order of that sale is paid. Random commands rarely come in
  * this sequence. Returns false if no order has expired. */
 static bool pay_after_delivery(struct random_commands *r)
@@ -170,6 +187,10 @@ static void begin_step(struct random_commands *r)
     }
     if (r->theme == THEME_PAYING && g->format >= 7 && generator_one_in(g, 12) &&
         pay_after_delivery(r)) {
+        return;
+    }
+    if (format_has_rule(g->format, RULE_RECALLED_ORDERS_MAKE_ROOM) && !r->model->no_database &&
+        generator_one_in(g, 16) && recall_many(r)) {
         return;
     }
     if (r->history_count > 0 && generator_one_in(g, 8)) {

@@ -1,0 +1,48 @@
+/* While memory is nearly full, recalled orders that PostgreSQL has leave it, in the order of their recall. Since format 8.
+ *
+ * They can be recalled again, and the responses to their commands are stored apart from them, so retries stay safe.
+ *
+ * The command that asked for an order must still find it when it is retried. An order therefore stays for a grace period,
+ * unless the recalled orders alone would fill the room that is kept free.
+ *
+ * An order whose last change PostgreSQL lacks moves to the end of the queue, so that an outage does not keep the others. */
+#include "engine/cluster/order_evict.h"
+
+#include "engine/cluster/database.h"
+#include "engine/orders/order.h"
+
+#define GRACE_MS           2000 /* twice the longest wait of a client after BUSY */
+#define ORDERS_PER_COMMAND 2    /* a refund after an exchange needs both orders */
+
+void order_evict_enqueue(struct engine *e, uint32_t slot)
+{
+    /* A record cannot tell the time 0 from none. */
+    int64_t now_ms = e->root->time_ms > 0 ? e->root->time_ms : 1;
+    order_edit(e, slot)->recalled_ms = now_ms;
+    due_heap_put(&e->recalled, slot, now_ms);
+}
+
+static bool is_persisted(const struct engine *e, uint32_t slot)
+{
+    return order_at(e, slot)->last_event < e->root->event_first;
+}
+
+int64_t order_evict_due_ms(const struct engine *e)
+{
+    if (e->recalled.count == 0 || !orders_need_room(e)) {
+        return INT64_MAX;
+    }
+    bool are_many = e->recalled.count > e->root->orders_max / ROOM_SHARE + ORDERS_PER_COMMAND;
+    bool skips_grace = are_many && is_persisted(e, due_heap_first(&e->recalled));
+    return due_heap_first_due(&e->recalled) + (skips_grace ? 0 : GRACE_MS);
+}
+
+void order_evict_step(struct engine *e)
+{
+    uint32_t slot = due_heap_first(&e->recalled);
+    if (is_persisted(e, slot)) {
+        order_forget(e, slot);
+    } else {
+        order_evict_enqueue(e, slot);
+    }
+}
