@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "gateway/api/request/body.h"
 #include "gateway/api/request/precondition.h"
 #include "gateway/api/response.h"
@@ -53,6 +54,7 @@ static void counted(struct exchange *x, const struct command *c, const struct re
     if (!upstream_succeeded(x, c, r)) {
         return;
     }
+    CHECK(r != NULL);
     struct json_writer w = body_begin(x);
     json_put(&w, "sku", text, c->stock_count.sku);
     json_put(&w, "counted", int, x->count.counted);
