@@ -20,12 +20,12 @@ static bool exits_for_memory(void)
 static void abort_cb(int number)
 {
     if (exits_for_memory()) {
-        if (log_get_format() == LOG_FORMAT_JSON) {
+        if (log_get_format() == LOG_FORMAT_JSON || log_is_service()) {
             log_print(LOG_LEVEL_ERROR, "%s", exit_message);
         } else {
             (void)!write(STDERR_FILENO, exit_message, strlen(exit_message));
         }
-        _exit(EXIT_FAILURE);
+        log_exit(EXIT_FAILURE);
     }
     (void)raise(number); /* SA_RESETHAND: now it ends the process */
 }
@@ -42,6 +42,7 @@ _Noreturn void check_failed(const char *file, int line, const char *expression)
     if (!exits_for_memory()) {
         log_print(LOG_LEVEL_ERROR, "%s:%d: check failed: %s\n", file, line, expression);
     }
+    log_flush();
     abort();
 }
 

@@ -387,6 +387,7 @@ static int act(struct failpoint *p, const struct failpoint_rule *rule, uint64_t 
         return 1;
     case FAILPOINT_ABORT:
     case FAILPOINT_TORN:
+        log_flush();
         abort();
     }
     CHECK_UNREACHABLE();

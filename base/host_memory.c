@@ -166,5 +166,5 @@ _Noreturn void host_memory_refused(uint64_t size)
     log_error("not enough memory for the tables of the state machine: %s. For a new cluster, you "
               "can lower --orders-max and --users-max instead",
               why);
-    _exit(1);
+    log_exit(1);
 }

@@ -1,16 +1,20 @@
 #include "base/log.h"
 
+#include <errno.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/output/line_writer.h"
 #include "base/str.h"
 
 #define LINE_SIZE_MAX 2048 /* a longer message is cut */
@@ -19,6 +23,9 @@ static const char *log_name = "holdfast";
 static _Atomic enum log_level log_level_max = LOG_LEVEL_INFO; /* other threads log, too */
 static _Atomic enum log_format log_format_now = LOG_FORMAT_TEXT;
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
+
+static struct line_writer *service_writer; /* NULL: callers write by themselves */
+static _Atomic uint64_t *service_dropped;  /* shared with forked children */
 
 /* ---- the journal ---- */
 
@@ -104,14 +111,8 @@ static void json_append_escaped(struct json_line *line, const char *text)
     }
 }
 
-static void write_bytes(const char *bytes, size_t size)
-{
-    ssize_t written = write(STDERR_FILENO, bytes, size);
-    (void)written; /* nowhere to report that the log itself cannot be written */
-}
-
-static void write_json(const char *when, const char *program, enum log_level level,
-                       const char *message)
+static size_t format_json(char out[static PIPE_BUF], const char *when, const char *program,
+                          enum log_level level, const char *message)
 {
     static const char between[] = "\",\"message\":\"";
     struct json_line line;
@@ -124,7 +125,37 @@ static void write_json(const char *when, const char *program, enum log_level lev
     (void)json_append(&line, between, strlen(between));
     json_append_escaped(&line, message);
     memcpy(line.data + line.len, JSON_END, strlen(JSON_END));
-    write_bytes(line.data, line.len + strlen(JSON_END));
+    line.len += strlen(JSON_END);
+    memcpy(out, line.data, line.len);
+    return line.len;
+}
+
+/* ---- output ---- */
+
+static void wait_within_budget(void)
+{
+    static _Thread_local uint64_t second, waited_ns;
+    uint64_t begun_ns = clock_monotonic_ns();
+    if (second != begun_ns / 1000000000) {
+        second = begun_ns / 1000000000;
+        waited_ns = 0;
+    }
+    if (waited_ns / 1000000 < LOG_WAIT_MS) {
+        line_writer_wait(service_writer, LOG_WAIT_MS - waited_ns / 1000000);
+        waited_ns += clock_monotonic_ns() - begun_ns;
+    }
+}
+
+static void write_bytes(const char *bytes, size_t size)
+{
+    int error = errno;
+    if (service_writer == NULL) {
+        ssize_t written = write(STDERR_FILENO, bytes, size);
+        (void)written; /* nowhere to report that the log itself cannot be written */
+    } else if (line_writer_add(service_writer, bytes, size)) {
+        wait_within_budget();
+    }
+    errno = error;
 }
 
 /* ---- lines ---- */
@@ -141,10 +172,16 @@ void log_set_level(enum log_level level)
     log_level_max = level;
 }
 
-/* Writes each line that was printed to the stream stderr as a warning. */
+/* Writes what was printed to the stream stderr: unchanged as text, or each line as a warning in JSON. */
 static ssize_t stream_write_cb(void *cookie, const char *bytes, size_t size)
 {
     (void)cookie;
+    if (log_format_now == LOG_FORMAT_TEXT) {
+        for (size_t at = 0; at < size; at += BUFSIZ) {
+            write_bytes(bytes + at, size - at < BUFSIZ ? size - at : BUFSIZ);
+        }
+        return (ssize_t)size;
+    }
     for (size_t at = 0; at < size;) {
         char line[LINE_SIZE_MAX];
         const char *end = memchr(bytes + at, '\n', size - at);
@@ -163,16 +200,14 @@ static ssize_t stream_write_cb(void *cookie, const char *bytes, size_t size)
  * lets a program replace that stream. */
 static void choose_stream(enum log_format format)
 {
-    static FILE *streams[2];
-    if (streams[LOG_FORMAT_JSON] == NULL) {
-        streams[LOG_FORMAT_TEXT] = stderr;
-        streams[LOG_FORMAT_JSON] =
-            fopencookie(NULL, "w", (cookie_io_functions_t){.write = stream_write_cb});
-        CHECK(streams[LOG_FORMAT_JSON] != NULL &&
-              setvbuf(streams[LOG_FORMAT_JSON], NULL, _IOLBF, 0) == 0);
+    static FILE *original, *replacement;
+    if (replacement == NULL) {
+        original = stderr;
+        replacement = fopencookie(NULL, "w", (cookie_io_functions_t){.write = stream_write_cb});
+        CHECK(replacement != NULL && setvbuf(replacement, NULL, _IOLBF, 0) == 0);
     }
     fflush(stderr);
-    stderr = streams[format];
+    stderr = format == LOG_FORMAT_JSON || log_is_service() ? replacement : original;
 }
 
 void log_set_format(enum log_format format)
@@ -218,20 +253,26 @@ void log_set_sink(log_sink_cb sink, void *ctx)
     log_sink_ctx = ctx;
 }
 
-void log_write_as(const char *program, enum log_level level, const char *message)
+static size_t format_line(char line[static PIPE_BUF], const char *program, enum log_level level,
+                          const char *message)
 {
-    char when[CLOCK_RFC3339_SIZE], line[LINE_SIZE_MAX];
+    char when[CLOCK_RFC3339_SIZE];
     clock_format_rfc3339(clock_wall_ms(), when);
     if (log_format_now == LOG_FORMAT_JSON) {
-        write_json(when, program, level, message);
-        return;
+        return format_json(line, when, program, level, message);
     }
-    int n = snprintf(line, sizeof line - 1, "%s%s %s %s: %s", log_priority(level), when,
+    int n = snprintf(line, LINE_SIZE_MAX - 1, "%s%s %s %s: %s", log_priority(level), when,
                      level_names[level], program, message);
     CHECK(n > 0);
     size_t len = strlen(line);
     line[len++] = '\n';
-    write_bytes(line, len);
+    return len;
+}
+
+void log_write_as(const char *program, enum log_level level, const char *message)
+{
+    char line[PIPE_BUF];
+    write_bytes(line, format_line(line, program, level, message));
 }
 
 void log_write(enum log_level level, const char *format, ...)
@@ -272,6 +313,79 @@ void log_print(enum log_level level, const char *format, ...)
         bool is_named = strncmp(text, log_name, name) == 0 && strncmp(text + name, ": ", 2) == 0;
         log_write_as(log_name, level, is_named ? text + name + 2 : text);
     }
+}
+
+/* ---- services ---- */
+
+_Static_assert(LINE_WRITER_NOTICE_SIZE >= PIPE_BUF, "room for any line");
+
+static size_t format_notice_cb(uint64_t dropped, char line[static LINE_WRITER_NOTICE_SIZE])
+{
+    char message[96];
+    snprintf(message, sizeof message, "the log was not read fast enough: dropped %llu lines",
+             (unsigned long long)dropped);
+    return format_line(line, log_name, LOG_LEVEL_WARN, message);
+}
+
+/* A program without threads of its own forks without any, unless its log is blocked. */
+static void before_fork_cb(void)
+{
+    (void)line_writer_stop(service_writer);
+}
+
+static void in_child_cb(void)
+{
+    line_writer_reset(service_writer);
+}
+
+static void at_exit_cb(void)
+{
+    fflush(stderr);
+    log_flush();
+    (void)line_writer_stop(service_writer);
+}
+
+void log_start_service(void)
+{
+    CHECK(!log_is_service());
+    service_dropped = mmap(NULL, sizeof *service_dropped, PROT_READ | PROT_WRITE,
+                           MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    CHECK(service_dropped != MAP_FAILED);
+    const struct line_writer_config config = {.fd = STDERR_FILENO,
+                                              .queue_size = LOG_QUEUE_SIZE,
+                                              .dropped_total = service_dropped,
+                                              .format_notice = format_notice_cb};
+    service_writer = line_writer_create(&config);
+    choose_stream(log_format_now);
+    CHECK(pthread_atfork(before_fork_cb, NULL, in_child_cb) == 0 && atexit(at_exit_cb) == 0);
+}
+
+bool log_is_service(void)
+{
+    return service_writer != NULL;
+}
+
+void log_flush(void)
+{
+    if (log_is_service()) {
+        line_writer_wait(service_writer, LOG_FLUSH_MS);
+    }
+}
+
+_Noreturn void log_exit(int status)
+{
+    log_flush();
+    _exit(status);
+}
+
+uint64_t log_dropped_total(void)
+{
+    return log_is_service() ? *service_dropped : 0;
+}
+
+bool log_is_blocked(void)
+{
+    return log_is_service() && line_writer_blocked_ms(service_writer) >= LOG_BLOCKED_MS;
 }
 
 /* ---- lines that repeat ---- */

@@ -4,7 +4,7 @@
  *     {"time":"2026-11-22T15:04:05.678Z","level":"info","program":"holdfastd","message":"became leader term=7"}
  * Where stderr is systemd's journal, a line begins with its priority (`<4>`), which the journal takes
  * away: `journalctl -p warning` finds warnings.
- * Thread-safe (one write(2) a line). Never logs secrets, never a user's data above debug. */
+ * Thread-safe. Never logs secrets, never a user's data above debug. */
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
 
@@ -56,6 +56,31 @@ void log_print(enum log_level level, const char *format, ...) __attribute__((for
 #define log_warn(...)  log_write(LOG_LEVEL_WARN, __VA_ARGS__)
 #define log_info(...)  log_write(LOG_LEVEL_INFO, __VA_ARGS__)
 #define log_debug(...) log_write(LOG_LEVEL_DEBUG, __VA_ARGS__)
+
+/* ---- services ----
+ *
+ * A service must keep working when nobody reads its log. After log_start_service, lines go through a queue
+ * (line_writer.h), also in forked children, and so does what libraries print to the stream stderr. A caller waits until
+ * its line is written, so that a crash does not lose it, but only if the queue was empty, and for LOG_WAIT_MS per second
+ * at most. A command-line tool does not call it, and waits for its reader. */
+#define LOG_QUEUE_SIZE (256u << 10)
+#define LOG_WAIT_MS    50
+#define LOG_FLUSH_MS   1000
+#define LOG_BLOCKED_MS 5000
+
+/* Call it once, before the first line and before any thread is started. */
+void log_start_service(void);
+bool log_is_service(void);
+
+/* Waits up to LOG_FLUSH_MS for queued lines. exit() does this by itself; call it before abort(). */
+void log_flush(void);
+/* log_flush, then _exit. */
+_Noreturn void log_exit(int status);
+
+/* The number of lines that this service has dropped, in all its processes. */
+uint64_t log_dropped_total(void);
+/* Whether a line has been waiting for the reader for LOG_BLOCKED_MS. */
+bool log_is_blocked(void);
 
 /* ---- lines that may come again and again: in a loop, or with each request ----
  *

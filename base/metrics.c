@@ -7,6 +7,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/log.h"
+
 void metrics_family(struct text *t, const char *name, const char *type, const char *help)
 {
     text_appendf(t, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
@@ -89,6 +91,13 @@ static uint64_t open_files(void)
         closedir(d);
     }
     return n > 3 ? n - 3 : 0; /* ".", ".." and the directory itself */
+}
+
+void metrics_log(struct text *t)
+{
+    metrics_single(t, "holdfast_stderr_lost_total", "counter",
+                   "Log lines dropped because standard error was blocked or could not be written.",
+                   (double)log_dropped_total());
 }
 
 void metrics_process(struct text *t)

@@ -32,5 +32,7 @@ void metrics_escape_label(struct str value, char *out, size_t size);
 
 /* The process_* family: CPU seconds, resident and virtual bytes, open files, start time. */
 void metrics_process(struct text *t);
+/* The lines that the service's log has dropped. */
+void metrics_log(struct text *t);
 
 #endif

@@ -16,6 +16,7 @@ int main(int argc, char **argv)
 {
     int operands;
     enum log_level level;
+    log_start_service();
     given.arguments_count = argc;
     given.arguments = argv;
     switch (options_parse(&gateway_options, argc, argv, &operands)) {

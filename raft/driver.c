@@ -44,6 +44,7 @@ _Static_assert(DRIVER_APPEND_SIZE_MAX + RECORD_SPAN_MAX + MESSAGE_HEADER_SIZE <=
 _Noreturn void driver_die(const char *what, int rv)
 {
     log_error("raft: %s failed: %s; this node stops, its peers continue", what, raft_strerror(rv));
+    log_flush();
     abort();
 }
 /* ---- create and destroy ---- */

@@ -246,7 +246,7 @@ static void effect_contradicted(void *ctx, uint64_t leader_id, uint64_t index)
         "this node was restored from a different backup than node %llu. This node stops. Run "
         "'holdfastctl node rebuild DIR' and start it again to refill it from its peers",
         (unsigned long long)leader_id, (unsigned long long)index, (unsigned long long)leader_id);
-    _exit(1); /* what it holds, threads and all, ends with the process */
+    log_exit(1); /* what it holds, threads and all, ends with the process */
 }
 
 static const struct driver_effects replica_effects = {

@@ -159,6 +159,7 @@ int main(int argc, char **argv)
     static char postgres_url[POSTGRES_URL_SIZE];
     int operands;
     enum log_level level;
+    log_start_service();
     switch (options_parse(&options, argc, argv, &operands)) {
     case OPTIONS_HELP:
         return 0;

@@ -40,7 +40,7 @@ static void signal_cb(uv_signal_t *handle, int number)
     struct process *p = handle->data;
     if (p->stopping) {
         log_warn("second signal: exiting immediately");
-        _exit(128 + number);
+        log_exit(128 + number);
     }
     p->stopping = true;
     node_drain(p->node, stopped_cb, p);
@@ -83,6 +83,7 @@ int main(int argc, char **argv)
 {
     static struct process p;
     struct node_options *options = &p.options;
+    log_start_service();
     p.argc = argc;
     p.argv = argv;
     switch (node_options_parse(options, argc, argv)) {
@@ -105,7 +106,7 @@ int main(int argc, char **argv)
         log_warn("the log is not synced: a crash of the machine loses acknowledged orders");
     }
     if (node_start(&p.loop, options, &p.node) < 0) {
-        _exit(1); /* what it holds, threads and all, ends with the process */
+        log_exit(1); /* what it holds, threads and all, ends with the process */
     }
     CHECK(uv_signal_init(&p.loop, &p.terminate) == 0);
     CHECK(uv_signal_init(&p.loop, &p.interrupt) == 0);

@@ -26,7 +26,7 @@ static void drain_cb(uv_signal_t *handle, int number)
     (void)handle;
     if (gateway.http.draining) {
         log_warn("second signal: exiting immediately");
-        _exit(128 + number);
+        log_exit(128 + number);
     }
     log_info("draining signal=%d requests=%llu", number,
              (unsigned long long)gateway.http.requests_count);

@@ -116,7 +116,7 @@ static void drain(int number)
     if (pool.draining) {
         log_warn("second signal: exiting immediately");
         pool_close(&pool);
-        _exit(128 + number);
+        log_exit(128 + number);
     }
     board_sum(pool.board, &sum);
     pool_command(&pool, WORKER_DRAIN, -1);

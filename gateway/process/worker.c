@@ -65,7 +65,7 @@ static void replay(bool (*load)(void), int tape)
     log_set_sink(NULL, NULL);
     if (!loaded) {
         log_error("a worker cannot load the new settings and exits to be replaced");
-        _exit(1);
+        log_exit(1);
     }
 }
 
@@ -148,7 +148,7 @@ int worker_run(struct gateway *g, const struct worker_channels *own, bool replac
     channels = *own;
     report = &g->board->slots[g->worker].report;
     if (serve_start(g, replacement) != 0) {
-        _exit(1);
+        log_exit(1);
     }
     stop_watching_certificate(g);
     CHECK(uv_poll_init(g->http.loop, &commands_poll, channels.commands.receiver) == 0);

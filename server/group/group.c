@@ -43,7 +43,7 @@ _Noreturn static void die_outdated(uint64_t index, const char *what)
               "is " HOLDFAST_VERSION
               ". Nothing is damaged. Restart this node with the version that the other nodes run",
               (unsigned long long)index, what);
-    _exit(GROUP_EXIT_OUTDATED);
+    log_exit(GROUP_EXIT_OUTDATED);
 }
 
 static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *data, size_t size)

@@ -219,6 +219,7 @@ static void load(struct installer *i)
     if (checkpoint_load_engine(i->group->store, i->engine, group_load_block, NULL, NULL) < 0) {
         log_error("install: the checkpoint was verified and is in use, but cannot be loaded: "
                   "stopping; start this node again to retry, and follow the advice in its log");
+        log_flush();
         abort();
     }
 }

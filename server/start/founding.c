@@ -59,7 +59,7 @@ static void remember(struct founding *f, enum identity_state state)
     const struct node_options *o = f->node->options;
     if (f->state != state && identity_set(o->data_dir, o->id, o->cluster_id, state) < 0) {
         log_error("this node cannot save its state in the cluster (see above) and stops");
-        _exit(1);
+        log_exit(1);
     }
     f->state = state;
 }

@@ -218,7 +218,7 @@ static void done_cb(uv_work_t *work, int status)
     CHECK(status == 0);
     if (s->result < 0 || node_join(n, s->identity, &s->state) < 0) {
         log_error("not started");
-        _exit(1); /* what it holds, threads and all, ends with the process */
+        log_exit(1); /* what it holds, threads and all, ends with the process */
     }
     replica_get_info(n->group->replica, &info);
     s->loading = false;

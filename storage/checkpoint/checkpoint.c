@@ -98,6 +98,7 @@ int checkpoint_write_current(struct checkpoint *c, const char *name)
         /* Which one counts after a crash is not known, so this process must not say either. The
          * next start reads CURRENT and goes on with what it finds: both are whole. */
         log_error("%s: the switch to %s cannot be made durable: stopping", c->path, name);
+        log_flush();
         abort();
     }
     return 0;

@@ -20,27 +20,15 @@ static struct sigaction before[ARRAY_COUNT(signals)];
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static _Thread_local const char *guarded; /* the path; NULL: not ours */
 
-static void say(const char *text)
-{
-    ssize_t n = write(STDERR_FILENO, text, strlen(text));
-    (void)n;
-}
-
 static void report(int number)
 {
     const char *what =
         number == SIGBUS
             ? "/data.mdb: the disk cannot read one of its pages, or the file was truncated"
             : "/data.mdb: one of its pages refers to an invalid page: it is damaged";
-    if (log_get_format() == LOG_FORMAT_JSON) {
-        /* The fault is in a read of the map, so this thread holds no lock of the C library. */
-        log_print(LOG_LEVEL_ERROR, "%s%s. %s\n", guarded, what, ADVICE_REBUILD);
-        return;
-    }
-    say("error holdfast: ");
-    say(guarded);
-    say(what);
-    say(". " ADVICE_REBUILD "\n");
+    const char *prefix = log_get_format() == LOG_FORMAT_JSON ? "" : "error holdfast: ";
+    /* The fault is in a read of the map, so this thread holds no lock of the C library or the log. */
+    log_print(LOG_LEVEL_ERROR, "%s%s%s. %s\n", prefix, guarded, what, ADVICE_REBUILD);
 }
 
 static void on_signal(int number, siginfo_t *info, void *context)
@@ -48,7 +36,7 @@ static void on_signal(int number, siginfo_t *info, void *context)
     (void)context;
     if (guarded != NULL) {
         report(number);
-        _exit(CHECKPOINT_EXIT_CODE);
+        log_exit(CHECKPOINT_EXIT_CODE);
     }
     for (size_t i = 0; i < ARRAY_COUNT(signals); i++) {
         if (signals[i] == number) {

@@ -252,7 +252,7 @@ static void reopen(struct checkpoint *c)
             "%s: stopping: the checkpoint cannot be opened again after a failed write. The other "
             "nodes continue. Check the disk (space, errors), then start this node again",
             path);
-        _exit(CHECKPOINT_EXIT_CODE);
+        log_exit(CHECKPOINT_EXIT_CODE);
     }
     c->env = env;
     pthread_mutex_unlock(&c->lock);

@@ -63,6 +63,7 @@ static void start_log(const struct ctl *ctl)
     enum log_format format;
     char warning[ENVIRONMENT_WARNING_SIZE];
     if (given != NULL && given->text != NULL && log_parse_format(given->text, &format)) {
+        log_start_service();
         log_set_format(format);
     }
     for (size_t at = 0; environment_next_unknown(&at, warning);) {

@@ -20,7 +20,7 @@ bool log_file_is_open(const struct log_file *f);
 void log_file_add(struct log_file *f, const struct out *lines);
 uint64_t log_file_lost(const struct log_file *f);
 
-/* Writes what there is, and waits for it. The loop has ended. NULL is fine. */
+/* Writes what there is, and waits a few seconds for it. The loop has ended. NULL is fine. */
 void log_file_close(struct log_file *f);
 
 #endif

@@ -106,6 +106,7 @@ static void write_connections(const struct figures *f, struct text *t)
         metrics_sample_u64(t, "holdfast_http_connections_closed_total", labels,
                            f->counters.ends[why]);
     }
+    metrics_log(t);
     metrics_single(t, "holdfast_access_log_lost_total", "counter",
                    "Access log lines dropped because the disk was too slow.",
                    (double)f->counters.log_lines_lost);

@@ -6,6 +6,7 @@ import { check } from "./check.js"
 import { ConfigError, readConfig } from "./config.js"
 import { migrate } from "./database.js"
 import { messageOf } from "./errors.js"
+import { flushLog } from "./log.js"
 import { Mailer } from "./mail/send.js"
 import { erase, storedAbout } from "./personal-data.js"
 import { serve } from "./serve.js"
@@ -104,7 +105,7 @@ async function main(): Promise<void> {
 // The error of a closed pipe also reaches the callback in `print`.
 process.stdout.on("error", () => undefined)
 try {
-    await main()
+    await main().finally(flushLog)
     process.exit(0)
 } catch (error) {
     console.error(messageOf(error).trimEnd())

@@ -1,13 +1,14 @@
 /** What all parts of the service share: the configuration and the clients of the other systems. */
 import { Holdfast, type Schemas } from "@holdfast/client"
 import type pg from "pg"
-import { destination, pino, type Logger } from "pino"
+import type { Logger } from "pino"
 import type Stripe from "stripe"
 import type { Config } from "./config.js"
 import { connect } from "./database.js"
 import { unlessMissing } from "./errors.js"
 import { Jobs } from "./jobs.js"
 import { Locks } from "./locks.js"
+import { log } from "./log.js"
 import { MailPace } from "./mail/pace.js"
 import { Members } from "./members/all-sales.js"
 import { connectStripe, StripeQueue } from "./payments/stripe.js"
@@ -37,8 +38,7 @@ export class Service {
     installation = ""
 
     constructor(readonly config: Config) {
-        this.log = pino({ base: null, timestamp: pino.stdTimeFunctions.isoTime, formatters: { level: level => ({ level }) } },
-            destination({ fd: 2, sync: true }))
+        this.log = log
         this.db = connect(config.postgres_url, CONNECTIONS, this.log)
         this.jobs = new Jobs(this.db, new Locks(this.db), this.log)
         this.holdfast = this.holdfastAs(config.holdfast.key_file.newest)

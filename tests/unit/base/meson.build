@@ -1,5 +1,5 @@
 # unit tests of base/
-foreach name : ['base', 'file', 'host_cpus', 'host_memory', 'name_limit', 'options', 'secret_file', 'timer_heap']
+foreach name : ['base', 'file', 'host_cpus', 'host_memory', 'log_blocked', 'name_limit', 'options', 'secret_file', 'timer_heap']
   test('base-' + name, executable('test_base_' + name, 'test_' + name + '.c', dependencies: [base, cmocka]),
     suite: 'unit')
 endforeach

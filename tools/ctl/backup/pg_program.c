@@ -49,6 +49,10 @@ static void log_lines(const char *name, int fd)
     CHECK(lines != NULL);
     while (getline(&line, &size, lines) > 0) {
         line[strcspn(line, "\n")] = '\0';
+        if (log_get_format() == LOG_FORMAT_TEXT) {
+            fprintf(stderr, "%s\n", line);
+            continue;
+        }
         log_write_as(name, strstr(line, ": error: ") != NULL ? LOG_LEVEL_ERROR : LOG_LEVEL_WARN,
                      line);
     }
@@ -111,8 +115,7 @@ int pg_program_run(const char *const *arguments, PGconn *connection,
         .parent_death_signal = SIGKILL,
         .arguments = all,
     };
-    bool logs_json = log_get_format() == LOG_FORMAT_JSON;
-    pid_t child = logs_json ? start_and_log(&options) : child_start(&options);
+    pid_t child = log_is_service() ? start_and_log(&options) : child_start(&options);
     int rv = check_status(arguments[0], child_wait(child), error);
     text_close(&dbname);
     return rv;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/log.h"
 #include "storage/postgres/connection/connect.h"
 #include "tools/ctl/backup/checkout_dumps.h"
 #include "tools/ctl/backup/pg_program.h"
@@ -96,7 +97,7 @@ void run_checkout_step(struct run_checkout *checkout)
     checkout->begun_ms = clock_monotonic_ms();
     checkout->child = run_jobs_fork();
     if (checkout->child == 0) {
-        _exit((int)dump_database(checkout->options));
+        log_exit((int)dump_database(checkout->options));
     }
     if (checkout->child < 0) {
         log_error("cannot start the dump of the checkout service's database: %s", strerror(errno));

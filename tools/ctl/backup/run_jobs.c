@@ -206,7 +206,7 @@ static void start_job(struct run_jobs *jobs, enum run_job job)
     jobs->child = run_jobs_fork();
     if (jobs->child == 0) {
         jobs->log->ctl->session = NULL;
-        _exit((int)kinds[job].run(jobs));
+        log_exit((int)kinds[job].run(jobs));
     }
     if (jobs->child < 0) {
         log_error("cannot start %s: %s", kinds[job].name, strerror(errno));
