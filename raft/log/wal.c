@@ -47,13 +47,16 @@
  * the kernel's, and with it the lock on the directory (wal_flight.h). The lock may well stay that
  * long: what hangs could still be written, and nobody else must write there meanwhile. But the peers
  * and gateways shall see now that nobody is here, so the links are shut. */
-_Noreturn static void end_process(void)
+_Noreturn static void end_process(int status)
 {
     DIR *files = opendir("/proc/self/fd");
     for (struct dirent *e; files != NULL && (e = readdir(files)) != NULL;) {
-        (void)shutdown((int)strtol(e->d_name, NULL, 10), SHUT_RDWR); /* what is no socket refuses */
+        int fd = (int)strtol(e->d_name, NULL, 10);
+        if (fd > STDERR_FILENO) {          /* the next process may inherit the same log socket */
+            (void)shutdown(fd, SHUT_RDWR); /* what is no socket refuses */
+        }
     }
-    _exit(WAL_EXIT_CODE);
+    log_exit(status);
 }
 
 /* A failed write is the end of this process: what is on disk is unknown, and to acknowledge
@@ -63,9 +66,10 @@ _Noreturn void wal_die(const struct wal *w, const char *what)
     log_error("log: %s/%s", w->directory, what);
     log_error("log: stopping: after a failed write the content of the disk is unknown. The other "
               "nodes continue. Check the disk (space, errors), then start this node again");
-    end_process();
+    end_process(WAL_EXIT_CODE);
 }
 
+/* No write has failed, so the disk holds what it would after a crash, and a restart is safe. */
 _Noreturn void wal_die_stuck(struct wal *w, uint64_t age_ns)
 {
     char what[WAL_WATCH_WHAT_SIZE];
@@ -73,9 +77,9 @@ _Noreturn void wal_die_stuck(struct wal *w, uint64_t age_ns)
     log_error("log: %s/%s: no answer from the disk for %llu ms", w->directory, what,
               (unsigned long long)(age_ns / 1000000));
     log_error("log: stopping: the disk is stuck (--log-write-deadline). The other nodes continue. "
-              "Check the disk, then start this node again; while the disk hangs, the old process "
-              "keeps the directory locked");
-    end_process();
+              "systemd or holdfastctl serve will start this node again; while the disk hangs, the "
+              "old process keeps the directory locked");
+    end_process(WAL_EXIT_STALLED);
 }
 
 /* ---- batches (mutex held) ---- */

@@ -13,7 +13,7 @@
  * code 74: after a failed write nobody knows what is on disk, and the peers can go on without us. A
  * disk that stands still does not block the loop: wal_write_age_ms tells how long it has been
  * silent, so that a leader can hand over in time, and after write_deadline_ms the process ends,
- * exit code 74 too (docs/internals/design/storage.md). Meanwhile the queue grows up to
+ * exit code 75, to be restarted (docs/internals/design/storage.md). Meanwhile the queue grows up to
  * WAL_QUEUE_SIZE_MAX; then wal_append blocks the loop. Callers refuse new work long before, by
  * wal_queued_bytes.
  *
@@ -28,6 +28,7 @@
 
 #define WAL_QUEUE_SIZE_MAX (256u << 20)
 #define WAL_EXIT_CODE      74 /* EX_IOERR */
+#define WAL_EXIT_STALLED   75 /* EX_TEMPFAIL */
 
 struct wal_config {
     const char *directory; /* created if missing; borrowed during open */

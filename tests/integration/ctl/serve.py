@@ -4,6 +4,7 @@
     serve.py BUILD [TEST ...]
 """
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
@@ -153,6 +154,24 @@ def test_final_exits():
             faults.set("write */log/*.wal errno=EIO")
             assert serve.finish() == 74
             assert serve.find("stopped holdfast-gateway") and len(serve.find(r"started \S+ pid")) == 5
+
+
+def test_the_shop_returns_after_a_stalled_disk():
+    with new_host([NODE, GATEWAY]) as host:
+        faults = Faults(programs.path(BUILD, "libfaultio.so"), host.folder)
+        host.write(NODE, log_write_deadline="3s")
+        with host.serve(environment=faults.environment) as serve:
+            host.wait_ready()
+            host.ctl("sku", "put", "cup")
+            faults.set("write */log/*.wal hold")
+            with open(host.folder / "data/lock", "rb") as lock:
+                fcntl.flock(lock, fcntl.LOCK_EX)  # as the old process does while it hangs in the kernel
+                serve.wait_for("holdfastd exited with status 75; restarting")
+                serve.wait_for("another process uses this data directory")
+                faults.clear()
+            host.wait_ready()
+            host.ctl("sku", "adjust", "cup", "+5")
+            assert serve.finish(signal.SIGTERM) == 0
 
 
 def test_ctrl_c_reaches_only_serve():
