@@ -14,6 +14,10 @@ static void write_metrics_cb(void *ctx, struct text *t)
                    "Always 1; the labels identify the build. Labels: version.");
     metrics_sample_u64(t, "holdfast_build_info", "version=\"" HOLDFAST_VERSION "\"", 1);
     relay_write_metrics(r, t);
+    metrics_single(t, "holdfast_relay_ready", "gauge",
+                   "1 if the relay has read PostgreSQL within the last ten seconds.",
+                   relay_is_ready(r));
+    metrics_log(t);
     metrics_process(t);
 }
 

@@ -23,6 +23,7 @@
 #include "server/group/members.h"
 #include "server/health/disk_guard.h"
 #include "server/health/health.h"
+#include "server/health/leader_guard.h"
 #include "server/health/limits_raise.h"
 #include "server/node_internal.h"
 #include "server/session/notes.h"
@@ -157,6 +158,7 @@ static void tick_cb(uv_timer_t *timer)
     }
     bool leaves = n->draining || n->drained;
     disk_guard_tick(n->disk, now_ms, n->draining);
+    leader_guard_tick(n->guard, now_ms, leaves);
     clock_watch_tick(n->clock, n->group, now_ms, leaves);
     node_note_willing(n);
     pass_on_tick(n->pass_on, now_ms);
@@ -251,6 +253,7 @@ int node_start(uv_loop_t *loop, const struct node_options *options, struct node 
     n->group = create_group(n);
     n->disk = disk_guard_create(n->group, options->data_dir, options->low_space,
                                 options->log_write_deadline_ms);
+    n->guard = leader_guard_create(n->group);
     n->pass_on = pass_on_create(n);
     n->notes = notes_create(n);
     n->limits = limits_raise_create(n->group);
@@ -272,6 +275,7 @@ void node_renew_key(struct node *n)
     sessions_set_key(n->sessions, &n->options->keys);
     n->group->config.keys = n->options->keys;
     disk_guard_renew_key(n->disk);
+    leader_guard_renew_key(n->guard);
     pass_on_renew_key(n->pass_on);
     limits_raise_renew_key(n->limits);
     if (n->founding != NULL) {
@@ -340,6 +344,9 @@ static void begin_close(struct node *n)
     if (n->disk != NULL && disk_guard_close(n->disk)) {
         n->disk = NULL;
     }
+    if (n->guard != NULL && leader_guard_close(n->guard)) {
+        n->guard = NULL;
+    }
     if (n->pass_on != NULL && pass_on_close(n->pass_on)) {
         n->pass_on = NULL;
     }
@@ -349,8 +356,8 @@ static void begin_close(struct node *n)
     if (n->founding != NULL && founding_close(n->founding)) {
         n->founding = NULL;
     }
-    bool busy = n->http != NULL || n->disk != NULL || n->pass_on != NULL || n->limits != NULL ||
-                n->founding != NULL || group_is_busy(n->group);
+    bool busy = n->http != NULL || n->disk != NULL || n->guard != NULL || n->pass_on != NULL ||
+                n->limits != NULL || n->founding != NULL || group_is_busy(n->group);
     if (!busy && n->parts_open == 0) {
         n->parts_open = 1; /* once */
         log_info("closing");
@@ -369,7 +376,7 @@ void node_drain(struct node *n, void (*stopped)(void *ctx), void *ctx)
     CHECK(!n->draining);
     if (start_is_loading(n->start)) {
         log_info("stopped while starting: no request was accepted yet");
-        _exit(0);
+        log_exit(0);
     }
     log_info("draining");
     n->draining = true;

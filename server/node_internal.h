@@ -22,6 +22,7 @@ struct node {
     struct clock_watch *clock;   /* clock_watch.h */
     struct status_http *http;    /* health.h; NULL: none */
     struct disk_guard *disk;     /* disk_guard.h; NULL once closed */
+    struct leader_guard *guard;  /* leader_guard.h; NULL once closed */
     struct pass_on *pass_on;     /* pass_on.h; NULL once closed */
     struct notes *notes;         /* notes.h */
     struct limits_raise *limits; /* limits_raise.h; NULL once closed */

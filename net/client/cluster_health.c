@@ -8,6 +8,7 @@
 #include "proto/command/capacity.h"
 
 #define LAG_MAX_MS 30000 /* PostgreSQL that is further behind needs somebody */
+#define SILENT_MS  2000  /* a write to the log that takes longer has stalled */
 #define LEADER     2u
 
 /* Holdfast__LimitUse.level */
@@ -235,6 +236,53 @@ static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l
     tell(ctx, text);
 }
 
+/* Whether a running member and the leader do not hear each other. */
+static bool is_cut_off(const struct cluster_view *v, const Holdfast__NodeStatusResult *s)
+{
+    if (v->leader == NULL || s == v->leader || s->stateless) {
+        return false;
+    }
+    for (size_t i = 0; i < v->leader->n_members; i++) {
+        if (v->leader->members[i]->id == s->id && !v->leader->members[i]->connected) {
+            return true;
+        }
+    }
+    return !s->ready && s->leader_id == 0;
+}
+
+/* Faults in a node's surroundings, which the cluster survives. */
+static void warn_node(struct judgement *j, const struct cluster_view *v,
+                      const Holdfast__NodeStatusResult *s)
+{
+    if (is_cut_off(v, s)) {
+        add(j, "node %" PRIu64 " is cut off from the leader: check the network between the nodes",
+            s->id);
+    }
+    if (s->postgres_cut_off) {
+        add(j, "node %" PRIu64 " cannot reach PostgreSQL and gave up leadership: see its log",
+            s->id);
+    }
+    if (s->log_write_age_ms >= SILENT_MS) {
+        add(j, "the disk of node %" PRIu64 " has not responded for %" PRIu64 " s", s->id,
+            s->log_write_age_ms / 1000);
+    } else if (s->slow_log_write_ms > 0) {
+        add(j, "the disk of node %" PRIu64 " is slow: a write to its log takes %" PRIu64 " ms",
+            s->id, s->slow_log_write_ms);
+    }
+    if (s->cpu_starved) {
+        add(j,
+            "node %" PRIu64 " is short of CPU time: check its CPU limit, and the load and memory "
+            "of its host",
+            s->id);
+    }
+    if (s->stderr_blocked) {
+        add(j,
+            "the log output of node %" PRIu64 " is blocked, so lines may be dropped: check the "
+            "program that reads its standard error",
+            s->id);
+    }
+}
+
 bool cluster_lacks_database(const Holdfast__NodeStatusResult *leader)
 {
     return leader->ready && !leader->persister_configured && !leader->no_database;
@@ -278,6 +326,12 @@ void cluster_warn(const struct cluster_view *v, cluster_problem_cb tell, void *c
                  "written again. Synchronous replication prevents this",
                  v->persist->events_rewritten);
         tell(ctx, text);
+    }
+    struct judgement j = {tell, ctx, 0};
+    for (size_t i = 0; i < v->count; i++) {
+        if (v->members[i].status != NULL && v->members[i].role != MEMBER_SPARE) {
+            warn_node(&j, v, v->members[i].status);
+        }
     }
 }
 

@@ -8,6 +8,7 @@
 #include "base/metrics.h"
 #include "engine/cluster/limits.h"
 #include "engine/state/status.h"
+#include "engine/views.h"
 
 #define NAME_SIZE 32
 
@@ -54,6 +55,12 @@ static void advise_raise(const struct engine *e, enum engine_limit limit, struct
     }
 }
 
+/* The part of events-max that unpaid orders reserve, each for the event of its end. */
+static uint64_t count_reserved_events(const struct engine *e, const struct limit_use *u)
+{
+    return u->used - (engine_events_next(e) - engine_events_first(e));
+}
+
 /* Appends what is so and what to do, or nothing if there is room. */
 static void advise(const struct engine *e, const struct limit_use *u, struct text *t)
 {
@@ -65,7 +72,10 @@ static void advise(const struct engine *e, const struct limit_use *u, struct tex
     text_appendf(t, "%s is %s: %" PRIu64 " of %" PRIu64 " %s. %s%s", w->name,
                  reached ? "reached" : "nearly reached", u->used, u->max, w->records,
                  reached ? "Now " : "When it is reached, ", w->refused);
-    if (w->remedy != NULL) {
+    /* If they have most of it, PostgreSQL is not the cause. */
+    if (u->limit == LIMIT_EVENTS && count_reserved_events(e, u) > u->used * 3 / 4) {
+        text_appendf(t, "; unpaid orders reserve %" PRIu64 " of them", count_reserved_events(e, u));
+    } else if (w->remedy != NULL) {
         text_appendf(t, "; %s", w->remedy);
     }
     if (u->limit <= LIMIT_EVENTS) {

@@ -21,6 +21,7 @@ struct peer_survey {
     struct client *client; /* NULL: nobody wants to know */
     bool closing;          /* the client */
     bool asked;            /* a round is under way */
+    bool requests_probes;
     uint64_t asked_ms;
     struct question questions[CLIENT_NODES_MAX];
 };
@@ -32,6 +33,11 @@ struct peer_survey *peer_survey_create(struct group *g, peer_survey_cb told, voi
     s->told = told;
     s->ctx = ctx;
     return s;
+}
+
+void peer_survey_request_probes(struct peer_survey *s)
+{
+    s->requests_probes = true;
 }
 
 static void client_closed(void *ctx)
@@ -65,6 +71,7 @@ static void ask(struct peer_survey *s, uint64_t now_ms)
     struct client_info info;
     Holdfast__NodeStatus body = HOLDFAST__NODE_STATUS__INIT;
     Holdfast__Request request = HOLDFAST__REQUEST__INIT;
+    body.probe_postgres = s->requests_probes;
     request.body_case = HOLDFAST__REQUEST__BODY_NODE_STATUS;
     request.node_status = &body;
     s->asked = true;

@@ -26,6 +26,8 @@ struct peer_survey;
 typedef void (*peer_survey_cb)(void *ctx, uint64_t id, const Holdfast__NodeStatusResult *status);
 
 struct peer_survey *peer_survey_create(struct group *g, peer_survey_cb told, void *ctx);
+/* From now on, members are also asked to find out whether they can write to PostgreSQL. */
+void peer_survey_request_probes(struct peer_survey *s);
 /* Called as long as somebody wants to know. True, once a round: all have answered who will, or there is no
  * other member. */
 bool peer_survey_tick(struct peer_survey *s, uint64_t now_ms);

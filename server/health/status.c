@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/commit.h"
+#include "base/log.h"
 #include "base/metrics.h"
 #include "engine/cluster/limits.h"
 #include "engine/state/stats.h"
@@ -22,6 +23,7 @@
 #include "server/group/recalls.h"
 #include "server/health/disk_guard.h"
 #include "server/health/health.h"
+#include "server/health/leader_guard.h"
 #include "server/health/limits_report.h"
 #include "server/node_internal.h"
 #include "server/session/pass_on.h"
@@ -138,6 +140,8 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->disk_low_bytes = disk.limit;
     m->disk_low = disk.low;
     m->log_write_age_ms = replica_log_age_ms(g->replica);
+    m->stderr_blocked = log_is_blocked();
+    leader_guard_fill_status(n->guard, m);
     m->checkpoint_failures = g->checkpoints.failures;
     m->installing = installs_active(g->installs);
     m->elections = info.elections;
@@ -415,6 +419,7 @@ static void write_process(struct node *n, struct text *t)
                    "How late the event loop's timer fires.");
     metrics_histogram_seconds(t, "holdfast_loop_lag_seconds", NULL, &n->loop_lag_ns);
     clock_watch_write_metrics(n->clock, t);
+    metrics_log(t);
     metrics_process(t);
 }
 
@@ -451,6 +456,7 @@ void metrics_write(struct node *n, struct text *t)
     write_checkpoints(n->group, t);
     backup_source_write_metrics(n->group->backup, t);
     write_disk(n, t);
+    leader_guard_write_metrics(n->guard, t);
     metrics_single(t, "holdfast_persist_lag_seconds", "gauge",
                    "Age of the oldest event that is not yet in PostgreSQL.",
                    (double)persist_lag_ms(n) / 1e3);

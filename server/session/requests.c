@@ -14,6 +14,7 @@
 #include "server/group/reads/read_requests.h"
 #include "server/group/settings.h"
 #include "server/group/snapshots.h"
+#include "server/health/leader_guard.h"
 #include "server/health/status.h"
 #include "server/node_internal.h"
 #include "server/start/founding.h"
@@ -28,6 +29,9 @@ static void answer_status(struct session *s, const Holdfast__Request *request, s
     Holdfast__PersistStatusResult persist = HOLDFAST__PERSIST_STATUS_RESULT__INIT;
     Holdfast__Response r = HOLDFAST__RESPONSE__INIT;
     if (request->body_case == HOLDFAST__REQUEST__BODY_NODE_STATUS) {
+        if (request->node_status->probe_postgres) {
+            leader_guard_request_probe(n->guard);
+        }
         status_fill(n, &node, arena);
         r.body_case = HOLDFAST__RESPONSE__BODY_NODE_STATUS;
         r.node_status = &node;

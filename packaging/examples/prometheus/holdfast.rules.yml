@@ -17,6 +17,13 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }} at {{ $labels.instance }} is not responding"
+      - alert: HoldfastNodeCutOff
+        # The figures of such a node are outdated, so the rules on limits and on PostgreSQL's lag ignore it.
+        expr: holdfast_has_leader{job="holdfast-node"} == 0 and holdfast_startup_phase == 0 and on () holdfast_is_leader == 1
+        for: 30s
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} is cut off from the leader: check the network between the nodes"
       - alert: HoldfastLeadershipWanders
         expr: increase(holdfast_leader_changes_total{job="holdfast-node"}[10m]) > 3
         labels: {severity: ticket}
@@ -40,7 +47,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Log writes of {{ $labels.instance }} are slow: every order waits for them"
+          summary: "Log writes of {{ $labels.instance }} are slow: orders wait unless a majority of the nodes is faster"
       - alert: HoldfastDiskSilent
         expr: holdfast_log_write_age_seconds > 1
         labels: {severity: page}
@@ -111,6 +118,11 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The event loop of {{ $labels.instance }} is delayed: the process lacks CPU time"
+      - alert: HoldfastLogLinesLost
+        expr: increase(holdfast_stderr_lost_total[5m]) > 0 or increase(holdfast_access_log_lost_total[5m]) > 0 or increase(holdfast_traces_lost_total[5m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is dropping log lines: check the log collector and the disk"
       - alert: HoldfastSumsWrong
         expr: holdfast_invariant_violations_total > 0
         labels: {severity: page}
@@ -118,13 +130,13 @@ groups:
           summary: "{{ $labels.instance }} found a violated invariant: run holdfastctl audit"
       - alert: HoldfastLimitNear
         # The value is the percentage in use. Which limits there are, and when one is near, is the nodes' matter.
-        expr: 100 * max by (limit) (holdfast_limit_used / holdfast_limit_max) and max by (limit) (holdfast_limit_level) == 1
+        expr: 100 * max by (limit) (holdfast_limit_used / holdfast_limit_max) and max by (limit) (holdfast_limit_level unless on (instance) holdfast_has_leader == 0) == 1
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.limit }} is nearly reached ({{ $value | printf \"%.0f\" }} %): run holdfastctl status for the remedy"
       - alert: HoldfastLimitReached
-        expr: max by (limit) (holdfast_limit_level) == 2
+        expr: max by (limit) (holdfast_limit_level unless on (instance) holdfast_has_leader == 0) == 2
         for: 10s
         labels: {severity: page}
         annotations:
@@ -146,6 +158,12 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The leader cannot write to PostgreSQL{{ with $labels.server }} server {{ . }}{{ end }}: events wait in memory"
+      - alert: HoldfastNodeWithoutPostgres
+        expr: holdfast_postgres_cut_off == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach PostgreSQL and gave up leadership"
       - alert: HoldfastShardMissing
         # Moving shards is not meant: only a move that was interrupted, or a server that the nodes do not know.
         expr: holdfast_persist_shards_missing > 0
@@ -168,17 +186,17 @@ groups:
         annotations:
           summary: "The node at {{ $labels.instance }} cannot read orders of past sales from PostgreSQL"
       - alert: HoldfastPostgresBehind
-        expr: max(holdfast_persist_lag_seconds) > 30
+        expr: max(holdfast_persist_lag_seconds unless on (instance) holdfast_has_leader == 0) > 30
         for: 1m
         labels: {severity: ticket}
         annotations:
           summary: "The oldest event not yet written to PostgreSQL is {{ $value }} s old"
       - alert: HoldfastBacklogFills
         # Half of events-max. When it is full orders are refused.
-        expr: max(holdfast_persist_lag_events) > on () max(holdfast_limit_max{limit="events_max"}) / 2
+        expr: max(holdfast_limit_used{limit="events_max"} unless on (instance) holdfast_has_leader == 0) > on () max(holdfast_limit_max{limit="events_max"}) / 2
         labels: {severity: page}
         annotations:
-          summary: "{{ $value }} events wait for PostgreSQL: orders are refused when events-max is reached"
+          summary: "{{ $value }} events wait for PostgreSQL or are reserved by unpaid orders: orders are refused when events-max is reached"
       - alert: HoldfastTwoPersisters
         expr: holdfast_persist_fenced == 1
         for: 1m
@@ -223,6 +241,13 @@ groups:
   - name: holdfast-relays
     interval: 5s
     rules:
+      - alert: HoldfastRelayWithoutPostgres
+        # A relay that starts without PostgreSQL knows no sinks, so none of the rules below can fire.
+        expr: holdfast_relay_ready == 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The relay at {{ $labels.instance }} cannot read PostgreSQL and delivers no events"
       - alert: HoldfastSinkBehind
         expr: max by (sink) (holdfast_outbox_oldest_seconds) > 300
         labels: {severity: ticket}

@@ -10,6 +10,7 @@ import subprocess
 import time
 import unittest
 import urllib.parse
+import uuid
 
 import harness
 from clients.web import fetch
@@ -146,6 +147,17 @@ class Monitored(unittest.TestCase):
             self.assertIn("[!]PostgreSQL is away", self.leader_is_ready())
             server.run("start")
             self.cluster.wait("all is well again", lambda: self.status()[0] == 0)
+
+    def test_unpaid_orders_fill_the_backlog(self):
+        server = self.enterContext(PrivatePostgres())
+        self.start("--postgres-url", server.migrated_database(BUILD), "--shards", "1", "--events-max", "100")
+        self.cluster.shop("S", "A", 100)
+        for _ in range(85):
+            self.cluster.wait("an order", lambda: self.cluster.stage.place("S", "u", str(uuid.uuid4()), "A").status == 201)
+        self.soon("status knows", lambda: "unpaid orders reserve 85 of them; to raise" in str(self.status()[1]["warnings"]))
+        self.soon("PostgreSQL has all events", lambda: self.prometheus.query(
+            "max(holdfast_persist_lag_events) == 0 and min(holdfast_reservations_active) == 85"))
+        self.soon("the alert", lambda: self.prometheus.fires("HoldfastBacklogFills"))
 
     def test_a_disk_is_nearly_full(self):
         self.start()

@@ -82,7 +82,7 @@ tests:
         alertname: HoldfastDiskSlow
         exp_alerts:
           - exp_labels: {severity: ticket, instance: b}
-            exp_annotations: {summary: "Log writes of b are slow: every order waits for them"}
+            exp_annotations: {summary: "Log writes of b are slow: orders wait unless a majority of the nodes is faster"}
   - name: all are killed
     interval: 5s
     input_series:
@@ -130,7 +130,7 @@ tests:
       - {series: 'holdfast_limit_level{job="holdfast-node",instance="a",limit="orders_max"}', values: '0x100'}
       - {series: 'holdfast_limit_level{job="holdfast-node",instance="a",limit="skus_max"}', values: '0x10 2x90'}
       - {series: 'holdfast_limit_max{job="holdfast-node",instance="a",limit="events_max"}', values: '1000x100'}
-      - {series: 'holdfast_persist_lag_events{job="holdfast-node",instance="a"}', values: '400x10 501x90'}
+      - {series: 'holdfast_limit_used{job="holdfast-node",instance="a",limit="events_max"}', values: '400x10 501x90'}
     alert_rule_test:
       - {eval_time: 4m, alertname: HoldfastLimitNear, exp_alerts: []}
       - eval_time: 6m
@@ -149,7 +149,54 @@ tests:
         alertname: HoldfastBacklogFills
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "501 events wait for PostgreSQL: orders are refused when events-max is reached"}
+            exp_annotations: {summary: "501 events wait for PostgreSQL or are reserved by unpaid orders: orders are refused when events-max is reached"}
+  - name: a follower is cut off, and later PostgreSQL falls behind
+    interval: 5s
+    input_series:
+      - {series: 'holdfast_is_leader{job="holdfast-node",instance="a"}', values: '1x100'}
+      - {series: 'holdfast_has_leader{job="holdfast-node",instance="a"}', values: '1x100'}
+      - {series: 'holdfast_has_leader{job="holdfast-node",instance="b"}', values: '0x100'}
+      - {series: 'holdfast_startup_phase{job="holdfast-node",instance="b"}', values: '0x100'}
+      - {series: 'holdfast_persist_lag_seconds{job="holdfast-node",instance="a"}', values: '0x48 40x52'}
+      - {series: 'holdfast_persist_lag_seconds{job="holdfast-node",instance="b"}', values: '0+5x100'}
+      - {series: 'holdfast_limit_level{job="holdfast-node",instance="b",limit="events_max"}', values: '2x100'}
+    alert_rule_test:
+      - {eval_time: 20s, alertname: HoldfastNodeCutOff, exp_alerts: []}
+      - eval_time: 1m
+        alertname: HoldfastNodeCutOff
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast-node, instance: b}
+            exp_annotations: {summary: "b is cut off from the leader: check the network between the nodes"}
+      - {eval_time: 3m, alertname: HoldfastPostgresBehind, exp_alerts: []}
+      - {eval_time: 3m, alertname: HoldfastLimitReached, exp_alerts: []}
+      - eval_time: 6m
+        alertname: HoldfastPostgresBehind
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations: {summary: "The oldest event not yet written to PostgreSQL is 40 s old"}
+  - name: single processes lose PostgreSQL or their log
+    interval: 5s
+    input_series:
+      - {series: 'holdfast_postgres_cut_off{job="holdfast-node",instance="a"}', values: '1x40'}
+      - {series: 'holdfast_relay_ready{job="holdfast-relay",instance="r"}', values: '0x40'}
+      - {series: 'holdfast_stderr_lost_total{job="holdfast-gateway",instance="g"}', values: '0x12 900x28'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HoldfastNodeWithoutPostgres
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast-node, instance: a}
+            exp_annotations: {summary: "a cannot reach PostgreSQL and gave up leadership"}
+      - eval_time: 2m
+        alertname: HoldfastRelayWithoutPostgres
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast-relay, instance: r}
+            exp_annotations: {summary: "The relay at r cannot read PostgreSQL and delivers no events"}
+      - {eval_time: 1m, alertname: HoldfastLogLinesLost, exp_alerts: []}
+      - eval_time: 2m
+        alertname: HoldfastLogLinesLost
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast-gateway, instance: g}
+            exp_annotations: {summary: "g is dropping log lines: check the log collector and the disk"}
   - name: the move of a shard is interrupted
     interval: 5s
     input_series:

@@ -4,7 +4,7 @@
     disk_trouble.py BUILD log|space [--long] [CASE …]      BUILD: the build directory
 
 Each case breaks the disk of one node by tests/faults/libfaultio.so, says what was seen, and how long nobody was
-served. Always checked: every acknowledged order is there, once; whoever ends ends with status 74 and says why; the
+served. Always checked: every acknowledged order is there, once; whoever ends ends with status 74 (75 after a stall) and says why; the
 others go on; the node comes back and has everything. --long: each case three times and on both roles, orders from
 more callers, and (root only) a file system that is really full.
 """
@@ -23,9 +23,11 @@ import harness  # noqa: F401
 from cluster import Cluster, Load
 from faultio import Faults
 from holdfastctl import FAILURE, REFUSED
+from processes import wait
 from skips import skip_part
 
 EXIT_LOG = 74
+EXIT_STALLED = 75
 # Documented: served again within 5 s. Asserted with slack for a machine that is busy with other things.
 SERVED_AGAIN_S = 5
 SLACK = 6
@@ -79,10 +81,10 @@ class Trouble:
         self.faults[node.id].clear()
         self.faults[node.id].forget_hits()
 
-    def wait_end(self, node, *words):
+    def wait_end(self, node, *words, status=EXIT_LOG):
         """The process ends with the log's status; its last words name what they should."""
         code = node.process.wait_exit(90)
-        assert code == EXIT_LOG, f"{node.process.name} ended with {code}:\n" + "\n".join(node.process.lines[-5:])
+        assert code == status, f"{node.process.name} ended with {code}:\n" + "\n".join(node.process.lines[-5:])
         last = [line for line in node.process.lines if " error " in line][-2:]
         assert len(last) == 2 and "stopping" in last[1] and "start this node again" in last[1], last
         for word in words:
@@ -164,7 +166,7 @@ def stuck(t, role):
         node.process.wait_for("log's disk has not answered .*handing leadership over")
         t.cluster.wait("another leader, while the process hangs or right after",
                        lambda: (lambda l: l is not None and l is not node)(t.cluster.leader()))
-    said = t.wait_end(node, r"\.wal: write of \d+ bytes at offset \d+: no answer from the disk for \d+ ms")
+    said = t.wait_end(node, r"\.wal: write of \d+ bytes at offset \d+: no answer from the disk for \d+ ms", status=EXIT_STALLED)
     t.serve()
     t.back(node)
     t.tell(f"stuck log write, {role}", said)
@@ -220,7 +222,7 @@ def stop_while_stuck(t, role):
     t.break_disk(node, f"write {LOG} hold")
     t.faults[node.id].wait_hit("write")
     node.signal(signal.SIGTERM)
-    t.wait_end(node, "no answer from the disk")
+    t.wait_end(node, "no answer from the disk", status=EXIT_STALLED)
     t.serve()
     t.back(node)
     t.tell(f"SIGTERM while stuck, {role}", "ended at the deadline")
@@ -234,6 +236,8 @@ def slow(t, role, seconds=3):
     begun = time.monotonic()
     while time.monotonic() - begun < seconds:
         t.serve(1)
+    wait("status names the disk", lambda: f"the disk of node {node.id} is slow" in str(t.cluster.ctl_json("status", status=None)),
+         every_s=1)
     t.mend(node)
     t.serve()
     assert [line for line in node.process.lines if "disk has not answered" in line] == silences, \

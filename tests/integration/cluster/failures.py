@@ -197,6 +197,7 @@ def test_follower_cut_off():
                 listed = c.stage.expect(200, "GET", "/v1/payments?state=to_return", who="backend").json["items"]
                 assert [p["payment_id"] for p in listed] == ["gift"], listed
             c.wait("it knows no leader", lambda: metric(cut, "holdfast_has_leader") == 0)
+            c.wait("status names the cause", lambda: f"node {cut.id} is cut off" in str(c.ctl_json("status", status=None)))
             c.wait("the leader sees it behind", lambda: metric(leader, f'holdfast_peer_lag_entries{{peer="{cut.id}"}}') > 0)
             load.wait_for(20)
             newest = reserved(c, "?consistency=strong")

@@ -82,6 +82,14 @@ foreach name : ['grow', 'replace', 'move', 'moved-source', 'mistakes', 'rolling'
     depends: [holdfastd, holdfastctl, holdfast_gateway], suite: name in ['grow', 'replace'] ? 'main' : 'cluster', timeout: 300)
 endforeach
 
+# Leaders that are cut off from PostgreSQL or short of CPU time.
+guard_cases = ['only_the_leader_is_cut_off', 'an_outage_for_all_causes_no_election', 'a_leader_that_refuses_the_database_stays']
+foreach suite, words : {'faults': guard_cases, 'chaos': ['--except', guard_cases]}
+  test('leader-guard-' + suite, find_program('/usr/bin/python3'),
+    args: [files('leader_guard.py'), meson.project_build_root(), words],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: suite, timeout: 300)
+endforeach
+
 # Disks that fail, fill, hang or crawl. One case: tests/integration/cluster/disk_trouble.py BUILD log stuck
 foreach name, words : {
   'errors': ['log', 'write_eio', 'write_enospc', 'sync_eio', 'spare_enospc', 'read_eio', 'identity_eio'],

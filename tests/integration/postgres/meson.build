@@ -81,7 +81,7 @@ foreach name, tests : {
   'away': ['test_a_sink_that_is_away', 'test_retry_after_is_honoured', 'test_nobody_is_there_yet', 'test_gone'],
   'idle': ['test_an_idle_receiver_stops'],
   'hangs': ['test_a_relay_that_hangs', 'test_a_long_answer_keeps_the_sink'],
-  'crashes': ['test_killed_relays', 'test_postgres_restarts', 'test_a_restored_cluster',
+  'crashes': ['test_killed_relays', 'test_postgres_restarts', 'test_start_without_postgres', 'test_a_restored_cluster',
               'test_a_database_that_cannot_be_written', 'test_new_shards'],
 }
   test('relay-' + name, find_program('python3'), args: [files('relay_webhooks.py'), meson.project_build_root(), tests],

@@ -344,6 +344,16 @@ def test_postgres_restarts(outbox):
     wait("it is ready", lambda: relay.get("/readyz").status == 200)
 
 
+def test_start_without_postgres(outbox):
+    outbox.server.run("stop")
+    try:
+        relay = outbox.relay()
+        assert "\nholdfast_relay_ready 0\n" in relay.metrics_text()
+    finally:
+        outbox.server.run("start")
+    wait("it is ready", lambda: "\nholdfast_relay_ready 1\n" in relay.metrics_text())
+
+
 def test_sinks_come_and_go(outbox):
     """Added, given another secret, disabled and removed while the relay runs."""
     one, two = Receiver(), Receiver()

@@ -315,6 +315,22 @@ static void a_limit_goes_up(void **state)
     check("healthy", "");
 }
 
+static void faults_around_a_node_are_warnings(void **state)
+{
+    (void)state;
+    begin();
+    nodes[0].log_write_age_ms = 4500;
+    nodes[1].slow_log_write_ms = 200;
+    nodes[2].postgres_cut_off = nodes[2].cpu_starved = nodes[2].stderr_blocked = true;
+    check("healthy", "");
+    cluster_warn(&view, tell, NULL);
+    assert_non_null(strstr(told, "the disk of node 1 has not responded for 4 s;"));
+    assert_non_null(strstr(told, "the disk of node 2 is slow: a write to its log takes 200 ms;"));
+    assert_non_null(strstr(told, "node 3 cannot reach PostgreSQL"));
+    assert_non_null(strstr(told, "node 3 is short of CPU time"));
+    assert_non_null(strstr(told, "the log output of node 3 is blocked"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -331,6 +347,7 @@ int main(void)
         cmocka_unit_test(limits_fill),
         cmocka_unit_test(whether_orders_are_taken),
         cmocka_unit_test(a_limit_goes_up),
+        cmocka_unit_test(faults_around_a_node_are_warnings),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

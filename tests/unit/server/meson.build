@@ -1,5 +1,5 @@
 # unit tests of server/
-foreach name : ['checkpoint_schedule', 'clock', 'clock_agreement', 'disk_guard', 'founding_rule', 'limits_raise', 'submit_queue', 'node_parts', 'rights']
+foreach name : ['checkpoint_schedule', 'clock', 'clock_agreement', 'disk_guard', 'founding_rule', 'leader_guard', 'limits_raise', 'submit_queue', 'node_parts', 'rights']
   test('server-' + name, executable('test_server_' + name, 'test_' + name + '.c',
     dependencies: [server_dep, engine_test_dep, cmocka]), suite: 'unit')
 endforeach

@@ -1,0 +1,86 @@
+/* See write_probe.h. */
+#include "storage/postgres/connection/write_probe.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "storage/postgres/connection/persister_lane.h"
+
+/* Each address has CONNECT_TIMEOUT_MS. This limit also covers name resolution and the query. */
+#define TIMEOUT_MS 20000
+
+static const char probe_sql[] =
+    "SET LOCAL statement_timeout = 2000;"
+    "UPDATE holdfast.watermark SET term = term WHERE false;"
+    "SELECT (SELECT max(version) FROM holdfast.schema_migrations),"
+    " (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster)";
+
+struct write_probe {
+    struct write_probe_config config;
+    uint64_t deadline_ms;
+    struct lane lanes[SERVERS_MAX];
+    bool has_connected[SERVERS_MAX];
+};
+
+struct write_probe *write_probe_open(const struct write_probe_config *config, uint64_t now_ms)
+{
+    struct write_probe *p = check_calloc(1, sizeof *p);
+    p->config = *config;
+    p->deadline_ms = now_ms + TIMEOUT_MS;
+    for (size_t i = 0; i < config->servers->count; i++) {
+        lane_open(&p->lanes[i], config->servers->items[i].url, now_ms);
+    }
+    return p;
+}
+
+void write_probe_close(struct write_probe *p)
+{
+    for (size_t i = 0; p != NULL && i < p->config.servers->count; i++) {
+        lane_close(&p->lanes[i]);
+    }
+    free(p);
+}
+
+/* Returns whether the server has responded or failed. */
+static bool tick_server(struct write_probe *p, size_t server, uint64_t now_ms)
+{
+    struct lane *lane = &p->lanes[server];
+    if (lane_tick(lane, false, now_ms) == LANE_IDLE && !p->has_connected[server]) {
+        p->has_connected[server] = true;
+        lane_query(lane, probe_sql, NULL, 0, now_ms);
+    }
+    return lane->state == LANE_IDLE || lane->state == LANE_FAILED;
+}
+
+static bool has_passed(const struct write_probe_config *config, const struct lane *lane)
+{
+    if (lane->state != LANE_IDLE || lane->sqlstate[0] != '\0' ||
+        strtoul(lane_value(lane, 0, 0), NULL, 10) < config->schema_min) {
+        return false;
+    }
+    char own[2 * sizeof config->cluster_id + 1];
+    for (size_t i = 0; i < sizeof config->cluster_id; i++) {
+        snprintf(own + 2 * i, sizeof own - 2 * i, "%02x", config->cluster_id[i]);
+    }
+    const char *owner = lane_value(lane, 0, 1);
+    return owner[0] == '\0' ? config->accepts_unused : strcmp(owner, own) == 0;
+}
+
+bool write_probe_tick(struct write_probe *p, uint64_t now_ms, struct write_probe_result *result)
+{
+    size_t count = p->config.servers->count, finished = 0;
+    for (size_t i = 0; i < count; i++) {
+        finished += tick_server(p, i, now_ms);
+    }
+    if (finished < count && now_ms < p->deadline_ms) {
+        return false;
+    }
+    *result = (struct write_probe_result){.is_writable = true};
+    for (size_t i = 0; i < count; i++) {
+        result->unreachable |= p->has_connected[i] ? 0 : 1u << i;
+        result->is_writable = result->is_writable && has_passed(&p->config, &p->lanes[i]);
+    }
+    return true;
+}
