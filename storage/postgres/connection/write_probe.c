@@ -11,8 +11,9 @@
 /* Each address has CONNECT_TIMEOUT_MS. This limit also covers name resolution and the query. */
 #define TIMEOUT_MS 20000
 
+/* A migration locks these tables in another order. The probe gives up before PostgreSQL would detect a deadlock. */
 static const char probe_sql[] =
-    "SET LOCAL statement_timeout = 2000;"
+    "SET LOCAL statement_timeout = 2000; SET LOCAL lock_timeout = 200;"
     "UPDATE holdfast.watermark SET term = term WHERE false;"
     "SELECT (SELECT max(version) FROM holdfast.schema_migrations),"
     " (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster)";

@@ -84,7 +84,7 @@ class KernelFault(DiskFault):
 class StuckDisk(KernelFault):
     kind = "stuck-disk"
     doc = ("Writes block until healed. A leader transfers leadership. After --log-write-deadline (10 s), the node exits with "
-           "status 74 if it can.")
+           "status 75 if it can.")
     params = (Param("how", str, "auto", "freeze: freezes the file system (needs root; the process cannot even be killed); hold: "
                                         "blocks the node's system calls; auto: freeze if available", ("auto", "freeze", "hold")),)
     real, begin, end = "freeze", "freeze", "thaw"
