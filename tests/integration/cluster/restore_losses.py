@@ -23,6 +23,7 @@ from time_jump import HOUR_MS, TimeJump
 BUILD = harness.build()
 ODD = "-it's $(odd)"  # a shell or an option parser would act on it
 PAGE = (harness.ROOT / "docs/reference/restore-losses.md").read_text(encoding="utf-8")
+FIELDS = (harness.ROOT / "docs/reference/loss-fields.md").read_text(encoding="utf-8")
 RUNBOOK = (harness.ROOT / "docs/operations/backup-and-restore.md").read_text(encoding="utf-8")
 
 
@@ -111,7 +112,21 @@ class Losses(unittest.TestCase):
         self.cluster = new
 
     def adopt(self):
-        return self.cluster.ctl_json("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+        adopted = self.cluster.ctl_json("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+        for row in adopted["losses"]:
+            self.check_fields(row)
+        return adopted
+
+    def check_fields(self, row):
+        """The reference has the row's fields and codes, and the row has steps wherever it has a command."""
+        documented = " ".join(line for line in FIELDS.splitlines() if f"`{row['change']}`" in line.partition(" | ")[0])
+        for name in (row["change"], row["kind"], *row["details"]):
+            self.assertIn(f"`{name}`", documented, row)
+        for name in filter(None, (*row, *row["tasks"], row["obstacle"])):
+            self.assertTrue(f"`{name}`" in FIELDS, name)
+        for text, steps in ("command", "steps"), ("release_command", "release_steps"), ("description", "deferred_steps"):
+            self.assertEqual((row[text] or "").replace("by holdfastctl", "").count("holdfastctl "),
+                             sum(2 if "undo" in step else 1 for step in row[steps]), row)
 
     def resume(self):
         return self.cluster.ctl_json("cluster", "resume", "--yes", *self.postgres)
@@ -174,6 +189,11 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("audit", *self.postgres)
         self.cluster.ctl("cluster", "resume", says="not on hold")
         self.assertLessEqual({"persist.adopt", "cluster.resume"}, {e["action"] for e in self.cluster.ctl_json("audit-log")})
+
+    def run_each(self, losses):
+        for row in losses:
+            if row["command"] is not None:
+                self.shell(row["command"])
 
     def run_listed(self, losses):
         self.shell("\n".join(row["command"] for row in losses if row.get("command")))
@@ -293,9 +313,7 @@ class Losses(unittest.TestCase):
                              {(row["kind"], row["id"]) for row in losses})
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 5)  # the write-off did not wait for anybody
         self.assertEqual(self.unrepeated(), {(row["kind"], row["id"]) for row in losses if row["action"] == "manual"})
-        for row in losses:
-            if row["command"] is not None:
-                self.shell(row["command"])
+        self.run_each(losses)
         self.assertEqual(state(), before)
         self.assertEqual(self.unrepeated(), {("payment", "wrong-amount")})  # it is refunded at the platform
         for row in self.resume():  # a second run changes nothing

@@ -87,6 +87,31 @@ static const struct ctl_command rows[] = {
      OPERANDS({"WHICH", CTL_CHOICE, NULL, "the database of the cluster", .choices = "none|postgresql"}),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_database},
 
+    {"cluster apply-losses", "repeat the changes that a restore has lost",
+     "Repeats the refunds, exchanges, deliveries and staff changes in a saved list of losses.\n"
+     "It shows what it will do, asks for confirmation, and reports the result of each row. To\n"
+     "leave a change out, remove its row from the file. If a row fails, the rows that require\n"
+     "it are left out, the others are applied, and the exit status is 1.\n"
+     "\n"
+     "Progress is recorded in losses-CLUSTER.journal, in the directory of FILE. Run the command\n"
+     "again after an interruption or a failure: it skips what has been applied.\n"
+     "\n"
+     "The command needs an admin credential, and does not end the hold. It releases the units\n"
+     "of a lost order only with --release, and runs deferred steps only with --deferred. With\n"
+     "either option, it applies nothing else. See docs/reference/restore-losses.md.",
+     "holdfastctl cluster apply-losses losses.json --dry-run\n"
+     "holdfastctl cluster apply-losses losses.json\n"
+     "holdfastctl cluster apply-losses losses.json --release 0000A1C000R07\n",
+     OPERANDS({"FILE", CTL_FILE, NULL, "the output of 'cluster resume --dry-run -o json'", .flags = CTL_REQUIRED}),
+     OPTIONS(
+       POSTGRES_SERVERS,
+       {"release", CTL_TEXT, "ORDER", "put the units of this lost order back on sale; repeatable",
+        .flags = CTL_REPEATED},
+       {"deferred", CTL_TEXT, "KEY", "run the deferred steps of the row with this key; repeatable",
+        .flags = CTL_REPEATED},
+       {"dry-run", CTL_FLAG, NULL, "show what would be done without changing anything"}),
+     .role = CTL_OPERATOR, .severe = true, .run = cluster_apply_losses},
+
     {"cluster resume", "resume selling after a restore",
      "A cluster that was restored from a backup is on hold: it accepts no orders or payments,\n"
      "and no reservation expires. 'persist adopt' ends the hold if PostgreSQL shows that\n"
@@ -98,7 +123,7 @@ static const struct ctl_command rows[] = {
      "sale, which needs an admin credential. Other changes are listed with the command that\n"
      "repeats them. Before it ends the hold, it names those that have not been repeated.\n"
      "\n"
-     "Use --dry-run first, save the list, and run the commands that you want. The list is\n"
+     "Use --dry-run first, save the list, and apply it with 'cluster apply-losses'. The list is\n"
      "available only during the hold.",
      "holdfastctl cluster resume --dry-run\n"
      "holdfastctl cluster resume --dry-run -o json > losses.json\n"

@@ -284,6 +284,7 @@ ctl_handler shards_list, shards_move;
 ctl_handler user_erase;
 ctl_handler audit_run, audit_log_run;
 ctl_handler cluster_format, cluster_database, cluster_status, cluster_init, cluster_resume;
+ctl_handler cluster_apply_losses;
 ctl_handler demo_up, demo_down, demo_status;
 ctl_handler config_export, config_import;
 ctl_handler setup_run, recover_run;

@@ -127,7 +127,8 @@ static void explain_hold(const struct recovery *r, json_t *sums)
         fprintf(stderr,
                 "  %u. Save and read the list: holdfastctl cluster resume --dry-run -o json > "
                 "losses.json\n"
-                "     Settle it as docs/reference/restore-losses.md says.\n",
+                "     Preview and apply it: holdfastctl cluster apply-losses losses.json\n"
+                "     Settle the rest as docs/reference/restore-losses.md says.\n",
                 ++step);
     }
     fprintf(stderr,

@@ -1,4 +1,4 @@
-/* The list of losses: its rows, their commands and how they are printed. See losses.h. */
+/* The list of losses: its rows and how they are printed. See losses.h. */
 #include "tools/ctl/restore/losses.h"
 
 #include <inttypes.h>
@@ -160,6 +160,16 @@ json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss
                   "amount", "currency", "description", description, "command", "release_command");
     CHECK(row != NULL); /* all texts come from JSON, so they are UTF-8 */
     losses_set_action(row, action);
+    static const char *const members[] = {"cluster_id", "key", "change", "obstacle"};
+    static const char *const lists[] = {"tasks", "requires", "steps", "release_steps",
+                                        "deferred_steps"};
+    for (size_t i = 0; i < ARRAY_COUNT(members); i++) {
+        json_object_set_new(row, members[i], json_null());
+    }
+    (void)losses_object(row, "details");
+    for (size_t i = 0; i < ARRAY_COUNT(lists); i++) {
+        (void)losses_array(row, lists[i]);
+    }
     json_array_append_new(l->rows, row);
     return row;
 }
@@ -177,18 +187,37 @@ void losses_describe(json_t *row, const char *format, ...)
     json_decref(more);
 }
 
-void losses_add_command(json_t *row, const char *member, const char *format, ...)
+static void add_details(json_t *row, const char *format, va_list arguments)
+{
+    json_t *details = json_vpack_ex(NULL, 0, format, arguments);
+    CHECK(json_object_update_new(losses_object(row, "details"), details) == 0);
+}
+
+void losses_add_details(json_t *row, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    json_t *words = json_vsprintf(format, arguments);
+    add_details(row, format, arguments);
     va_end(arguments);
-    CHECK(words != NULL);
-    const char *before = losses_text(row, member);
-    json_object_set_new(row, member,
-                        json_sprintf("%s%sholdfastctl %s", before, before[0] != '\0' ? " && " : "",
-                                     json_string_value(words)));
-    json_decref(words);
+}
+
+void losses_set_change(json_t *row, const char *change, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    add_details(row, format, arguments);
+    va_end(arguments);
+    json_object_set_new(row, "change", json_string(change));
+}
+
+void losses_add_task(json_t *row, const char *task)
+{
+    json_array_append_new(losses_array(row, "tasks"), json_string(task));
+}
+
+void losses_set_obstacle(json_t *row, const char *obstacle)
+{
+    json_object_set_new(row, "obstacle", json_string(obstacle));
 }
 
 void losses_set_money(json_t *row, const json_t *amount, const json_t *currency)

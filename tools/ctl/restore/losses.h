@@ -3,12 +3,14 @@
  *
  * `persist adopt` has moved the events of that time to holdfast.set_aside. These files turn them, and the audit entries of
  * that time, into a list. They repeat at once whatever keeps a unit from being sold twice, and whatever takes access
- * away. Everything else gets a command that a person runs.
+ * away. Everything else gets steps, which a person runs with `cluster apply-losses` (apply.h) or as a shell command.
  *
  *     losses_read → losses_settle_access → losses_read_parts → losses_settle_orders → losses_settle_entries
- *       → losses_list_exchanges → losses_settle_stock → losses_list_changes → losses_check_repeated → losses_print
+ *       → losses_list_exchanges → losses_settle_stock → losses_list_changes → losses_link_rows
+ *       → losses_check_repeated → losses_print
  *
- * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated. */
+ * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated.
+ * Every fact in a row's description or command also has a field: docs/reference/loss-fields.md. */
 #ifndef TOOLS_CTL_RESTORE_LOSSES_H
 #define TOOLS_CTL_RESTORE_LOSSES_H
 
@@ -81,10 +83,14 @@ void losses_list_exchanges(struct losses *l);
 enum ctl_exit losses_settle_stock(struct losses *l);
 /* Lists the changes to sales and eligibilities, and what only the audit log knows. Repeats revocations of eligibilities. */
 enum ctl_exit losses_list_changes(struct losses *l);
+/* Sets the members "cluster_id", "key" and "requires" of all rows, which must be in their final order. */
+enum ctl_exit losses_link_rows(struct losses *l);
 /* Sets the member "repeated" of the manual rows that have a command. It is null if the audit log cannot tell. */
 void losses_check_repeated(struct losses *l);
 /* Names the manual rows that have not been repeated, on standard error. */
 void losses_say_unrepeated(const struct losses *l);
+/* Names the command that applies the list, if any of these rows has steps. */
+void losses_hint_apply(const struct losses *l);
 /* Prints the list. A table is followed by the commands. */
 void losses_print(const struct losses *l);
 
@@ -103,6 +109,9 @@ extern const char losses_after_dump_sql[];
 /* Returns a log index between those of the old cluster and those of the restored one. */
 uint64_t losses_old_below(const struct losses *l);
 
+/* The shell's word for the id that a lost order has got from its command. */
+#define LOSSES_NEW_ID "\"$(echo \"$order_%s\" | cut -f1)\""
+
 enum loss_action {
     LOSS_NONE,      /* nothing is to be done, or another row covers it */
     LOSS_REPLAYED,  /* holdfast repeats it */
@@ -117,8 +126,25 @@ json_t *losses_add(struct losses *l, const char *kind, const char *id, enum loss
 void losses_set_action(json_t *row, enum loss_action action);
 /* Appends to the row's description. */
 void losses_describe(json_t *row, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Appends a shell command to the row's member "command" or "release_command". format is what follows "holdfastctl". */
+/* Sets the row's member "change", and adds to its "details" the members of an object in the format of json_pack. */
+void losses_set_change(json_t *row, const char *change, const char *format, ...);
+/* Adds further members to the row's "details". */
+void losses_add_details(json_t *row, const char *format, ...);
+/* Adds to the row's "tasks" something that no step does. */
+void losses_add_task(json_t *row, const char *task);
+/* Says why holdfast could not repeat the change, or lists no command for it. */
+void losses_set_obstacle(json_t *row, const char *obstacle);
+/* Returns a new step. words: what follows "holdfastctl", separated by spaces and quoted by shell_word. */
+json_t *losses_make_step(const char *words);
+/* Appends such a step to the row's "steps", "release_steps" or "deferred_steps", and returns it. */
+json_t *losses_add_step(json_t *row, const char *member, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Appends a shell command to the row's member "command" or "release_command", and the same as a step. format is what follows
+ * "holdfastctl". */
 void losses_add_command(json_t *row, const char *member, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* The same for `order set` of the row's order, with these options. is_new: a listed exchange creates that order. */
+void losses_add_order_set(json_t *row, bool is_new, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Takes the members of an audit entry that the row's command makes: "action" and its subject, which is "order" for orders and
  * otherwise "user" or "about", and any of the others. */
@@ -154,10 +180,12 @@ void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid);
 /* Adds and returns the row that closes the event's order to its buyer's exchanges, or opens it, as the event has it.
- * order_word: the shell's word for the order. */
-json_t *losses_list_closing(struct losses *l, const json_t *event, const char *order_word);
+ * is_new: a listed exchange creates the order. */
+json_t *losses_list_closing(struct losses *l, const json_t *event, bool is_new);
 /* Appends "2 x A, 1 x B", the order lines of an event. */
 void losses_write_lines(struct text *t, const json_t *event);
+/* Returns a new array of {sku, quantity}: the units that the event of a refund or an exchange takes out of its order. */
+json_t *losses_refunded_lines(const json_t *event);
 /* Sets the row's member "order" from the order's last event. paid: its event order.paid, or NULL. */
 void losses_set_order(json_t *row, const json_t *last, const json_t *paid);
 

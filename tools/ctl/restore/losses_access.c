@@ -55,23 +55,30 @@ static bool has_erased_owner(const struct losses *l, const char *name)
 static enum ctl_exit revoke_credential(struct losses *l, const json_t *entry)
 {
     const char *name = losses_text(entry, "about");
-    const char *obstacle = "";
+    const char *obstacle = "", *code = "refused";
     enum ctl_exit rv = CTL_OK;
     bool done = false;
     if (is_own_credential(l, name)) { /* without it, nothing else could be settled */
         obstacle = "; it is still valid, because this command uses it: create another admin "
                    "credential and run cluster resume with that, which revokes this one";
+        code = "own_credential";
     } else if (has_erased_owner(l, name)) {
         obstacle = "; it is still valid, because its owner's name was erased: repeat credential "
                    "revoke with the name from your own records";
+        code = "name_erased";
     } else {
         struct command c = {.kind = COMMAND_CREDENTIAL_REVOKE,
                             .credential_revoke = {.name = str_from(name)}};
         rv = submit(l, entry, &c, &done);
         obstacle = done ? "" : "; the cluster has refused to revoke it again";
     }
-    losses_add(l, "staff_change", name, done ? LOSS_REPLAYED : LOSS_MANUAL,
-               "credential.revoke by %s%s", losses_text(entry, "by"), obstacle);
+    json_t *row = losses_add(l, "staff_change", name, done ? LOSS_REPLAYED : LOSS_MANUAL,
+                             "credential.revoke by %s%s", losses_text(entry, "by"), obstacle);
+    losses_set_change(row, "credential.revoke", "{s:s}", "by", losses_text(entry, "by"));
+    if (!done) {
+        losses_set_obstacle(row, code);
+        losses_add_task(row, "repeat_by_hand");
+    }
     return rv;
 }
 
@@ -119,6 +126,9 @@ static void list_api_key(struct losses *l, const json_t *entry)
                              "key.remove by %s; the API key is valid again: after the command, "
                              "copy the file to the other hosts and reload all gateways",
                              losses_text(entry, "by"));
+    losses_set_change(row, "key.remove", "{s:s, s:s}", "by", losses_text(entry, "by"), "key_id",
+                      api_key_id(entry));
+    losses_add_task(row, "distribute_key_file");
     losses_add_command(row, "command", "key remove --yes -- %s", shell_word(api_key_id(entry)));
 }
 
@@ -143,8 +153,16 @@ static enum ctl_exit deny(struct losses *l, const char *user, const json_t *entr
     } else if (l->format < DENIAL_END_FORMAT) {
         outcome = "the denial is now permanent: if it was temporary, run denylist add --until";
     }
-    losses_add(l, "staff_change", user, done ? LOSS_REPLAYED : LOSS_MANUAL,
-               "denylist.put by %s; %s", losses_text(entry, "by"), outcome);
+    json_t *row = losses_add(l, "staff_change", user, done ? LOSS_REPLAYED : LOSS_MANUAL,
+                             "denylist.put by %s; %s", losses_text(entry, "by"), outcome);
+    losses_set_change(row, "denylist.put", "{s:s, s:o}", "by", losses_text(entry, "by"), "until",
+                      ctl_json_time(c.deny.until_ms));
+    if (!done) {
+        losses_set_obstacle(row, "refused");
+        losses_add_task(row, "repeat_by_hand");
+    } else if (c.deny.until_ms == 0 && l->format < DENIAL_END_FORMAT) {
+        losses_add_task(row, "check_denial_end");
+    }
     return rv;
 }
 
@@ -159,6 +177,7 @@ static enum ctl_exit list_removal(struct losses *l, const char *user, const json
     json_t *row = losses_add(l, "staff_change", user, is_listed ? LOSS_MANUAL : LOSS_NONE,
                              "denylist.remove by %s%s", losses_text(entry, "by"),
                              is_listed ? "" : "; the user is not on the denylist");
+    losses_set_change(row, "denylist.remove", "{s:s}", "by", losses_text(entry, "by"));
     if (is_listed) {
         losses_add_command(row, "command", "denylist remove --yes -- %s", shell_word(user));
     }
@@ -209,6 +228,8 @@ enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const 
     }
     if (json_is_true(json_object_get(event, "granted"))) {
         json_t *row = losses_add(l, "eligibility", user, LOSS_MANUAL, "granted for %s", sale);
+        losses_set_change(row, "eligibility.grant", "{s:s, s:o}", "sale_id", sale, "use_by",
+                          ctl_text_or_null(use_by));
         losses_add_command(row, "command", "eligibility grant%s%s -- %s %s",
                            use_by[0] != '\0' ? " --use-by=" : "", use_by, shell_word(sale),
                            shell_word(user));
@@ -221,7 +242,8 @@ enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const 
                         .key = str_from(losses_key(l, "revoke", id)),
                         .eligibility = {.sale = str_from(sale), .user = str_from(user)}};
     struct reply reply;
-    losses_add(l, "eligibility", user, LOSS_REPLAYED, "revoked for %s", sale);
+    json_t *row = losses_add(l, "eligibility", user, LOSS_REPLAYED, "revoked for %s", sale);
+    losses_set_change(row, "eligibility.revoke", "{s:s}", "sale_id", sale);
     /* A refusal means that the grant is lost too. */
     return l->dry ? CTL_OK : losses_submit(l, &c, &reply);
 }

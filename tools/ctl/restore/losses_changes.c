@@ -112,6 +112,9 @@ static void add_definition(json_t *row, const struct sale_loss *s)
                                          shell_word(json), text_cstring(&offers),
                                          shell_word(s->id)));
         free(json);
+        json_t *step = losses_add_step(row, "steps", "sale put --file -%s -- %s",
+                                       text_cstring(&offers), shell_word(s->id));
+        json_object_set(step, "input", definition);
     } else if (offers.len > 0) {
         losses_add_command(row, "command", "sale put%s -- %s", text_cstring(&offers),
                            shell_word(s->id));
@@ -122,6 +125,7 @@ static void add_definition(json_t *row, const struct sale_loss *s)
 
 static void add_control(struct losses *l, json_t *row, const char *sale, const char *verb)
 {
+    losses_add_details(row, "{s:s}", "control", verb);
     losses_add_command(row, "command", "sale %s%s -- %s", verb,
                        strcmp(verb, "close") == 0 ? " --yes" : "", shell_word(sale));
     losses_expect(l, row, json_pack("{s:s+, s:s}", "action", "sale.", verb, "about", sale));
@@ -133,8 +137,10 @@ static void list_reopening(struct losses *l, const struct sale_loss *s, const ch
     if (json_is_false(json_object_get(s->fields, "closed")) && s->present != NULL &&
         s->present->phase == SALE_CLOSED) {
         const char *closes = losses_text(s->fields, "closes_at");
-        losses_add_command(losses_add(l, "sale", s->id, LOSS_MANUAL, "reopened by %s", by),
-                           "command", "sale reopen%s%s -- %s",
+        json_t *row = losses_add(l, "sale", s->id, LOSS_MANUAL, "reopened by %s", by);
+        losses_set_change(row, "sale.reopen", "{s:s, s:o}", "by", by, "closes_at",
+                          ctl_text_or_null(closes));
+        losses_add_command(row, "command", "sale reopen%s%s -- %s",
                            closes[0] != '\0' ? " --closes=" : "", closes, shell_word(s->id));
     }
 }
@@ -159,10 +165,12 @@ static void describe_changes(struct text *t, const struct sale_loss *s, const ch
     }
 }
 
-static void add_sale_row(struct losses *l, const struct sale_loss *s, const char *description)
+static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const char *description)
 {
     const json_t *paused = json_object_get(s->fields, "paused");
     json_t *row = losses_add(l, "sale", s->id, LOSS_MANUAL, "%s", description);
+    losses_set_change(row, "sale.put", "{s:b, s:O, s:O, s:n}", "created", s->present == NULL,
+                      "fields", s->fields, "offers", s->offers, "control");
     add_definition(row, s);
     if (losses_text(row, "command")[0] != '\0') {
         losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", s->id));
@@ -178,6 +186,7 @@ static void add_sale_row(struct losses *l, const struct sale_loss *s, const char
     if (losses_text(row, "command")[0] == '\0' && l->format >= LOSSES_AUDIT_LOG_FORMAT) {
         losses_set_action(row, LOSS_NONE);
     }
+    return row;
 }
 
 static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *changes)
@@ -215,7 +224,12 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
             description.len > 0 ? "; " : "", shell_word(id));
     }
     if (description.len > 0) {
-        add_sale_row(l, &s, description.data);
+        json_t *row = add_sale_row(l, &s, description.data);
+        losses_add_details(row, "{s:o, s:b}", "by", ctl_text_or_null(by), "lowers_allowance",
+                           is_lowered);
+        if (is_lowered) {
+            losses_add_step(row, "deferred_steps", "sale resume -- %s", shell_word(id));
+        }
     }
     text_close(&description);
     json_decref(s.fields);
@@ -256,6 +270,20 @@ static bool is_new_rehearsal(const struct losses *l, const char *sale)
     return false;
 }
 
+static void set_entry_change(json_t *row, const json_t *entry)
+{
+    const char *action = losses_text(entry, "action"), *reason = losses_text(entry, "reason");
+    losses_set_change(row, action, "{s:s}", "by", losses_text(entry, "by"));
+    if (strcmp(action, "sku.put") == 0) {
+        losses_add_details(row, "{s:s, s:i, s:[]}", "title", reason, "parts_count", 0, "parts");
+    } else if (strcmp(action, "person.erase") != 0 && strcmp(action, "format.raise") != 0) {
+        losses_add_details(row, "{s:s}", "sale_id", losses_text(entry, "about"));
+    }
+    if (strcmp(action, "sale.draw") == 0) {
+        losses_add_details(row, "{s:s}", "value", reason);
+    }
+}
+
 static void list_entry(struct losses *l, const json_t *entry)
 {
     const char *action = losses_text(entry, "action"), *reason = losses_text(entry, "reason");
@@ -270,6 +298,7 @@ static void list_entry(struct losses *l, const json_t *entry)
     }
     json_t *row = losses_add(l, "staff_change", user[0] != '\0' ? user : about, LOSS_MANUAL,
                              "%s by %s%s", action, losses_text(entry, "by"), advise(entry));
+    set_entry_change(row, entry);
     losses_expect(l, row,
                   json_pack("{s:s, s:s, s:s, s:s}", "action", action, "about", about, "user", user,
                             "reason", reason));
@@ -286,6 +315,8 @@ static void list_entry(struct losses *l, const json_t *entry)
     } else if (strcmp(action, "line.leave") == 0) {
         losses_add_command(row, "command", "line leave -- %s %s", shell_word(about),
                            shell_word(user));
+    } else {
+        losses_add_task(row, "repeat_by_hand");
     }
 }
 

@@ -113,21 +113,30 @@ void losses_list_webhook(struct losses *l, const json_t *entry)
 {
     const char *name = losses_text(entry, "about"), *by = losses_text(entry, "by");
     const char *change = strchr(losses_text(entry, "action"), '.') + 1;
+    json_t *row;
     if (strcmp(change, "add") == 0) {
         const char *origin = strchr(losses_text(entry, "reason"), ':');
-        losses_add(l, "webhook", name, LOSS_MANUAL,
-                   "webhook.add by %s%s; its path, event types and secret are lost: remove an "
-                   "older webhook of this name, run webhook add --from-start, and give the "
-                   "receiver the new secret",
-                   by, origin != NULL ? origin : "");
+        row =
+            losses_add(l, "webhook", name, LOSS_MANUAL,
+                       "webhook.add by %s%s; its path, event types and secret are lost: remove an "
+                       "older webhook of this name, run webhook add --from-start, and give the "
+                       "receiver the new secret",
+                       by, origin != NULL ? origin : "");
+        losses_add_details(row, "{s:s?}", "origin",
+                           origin != NULL ? origin + strspn(origin, ": ") : NULL);
     } else if (strcmp(change, "rotate-secret") == 0) {
-        losses_add(l, "webhook", name, LOSS_MANUAL,
-                   "webhook.rotate-secret by %s; the old secret is in use again: run webhook "
-                   "rotate-secret --at-once, and give the receiver the new secret",
-                   by);
+        row = losses_add(l, "webhook", name, LOSS_MANUAL,
+                         "webhook.rotate-secret by %s; the old secret is in use again: run webhook "
+                         "rotate-secret --at-once, and give the receiver the new secret",
+                         by);
     } else {
-        json_t *row = losses_add(l, "webhook", name, LOSS_MANUAL, "webhook.%s by %s", change, by);
+        row = losses_add(l, "webhook", name, LOSS_MANUAL, "webhook.%s by %s", change, by);
         losses_add_command(row, "command", "webhook %s%s %s", change,
                            strcmp(change, "remove") == 0 ? " --yes" : "", shell_word(name));
+    }
+    losses_set_change(row, losses_text(entry, "action"), "{s:s}", "by", by);
+    if (losses_text(row, "command")[0] == '\0') {
+        losses_add_task(row, "repeat_by_hand");
+        losses_add_task(row, "share_webhook_secret");
     }
 }

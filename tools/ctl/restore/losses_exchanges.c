@@ -6,8 +6,8 @@
  * shop ship or send money a second time.
  *
  * The command releases the held-back units and exchanges the order. If the exchange is refused, it takes them off sale again.
- * The new order gets another id than the lost one, which a shell variable passes on to the next exchange. Refunds name the
- * first order, whose id stays.
+ * The new order gets another id than the lost one, which a shell variable passes on to the next exchange. Steps have
+ * "creates_order" and "uses_order" for that. Refunds name the first order, whose id stays.
  *
  * The commands follow those of the sales, so they meet the last prices. An exchange at other prices could refund another amount.
  * It gets no command, and nor does anything later in its chain. */
@@ -21,14 +21,12 @@
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
-/* The shell's word for the id that a lost order has got from its command. */
-#define NEW_ID "\"$(echo \"$order_%s\" | cut -f1)\""
-
 /* The two events of an exchange. Each is written with the shard of its order, so PostgreSQL can lack one: NULL. */
 struct exchange {
     const json_t *given, *placed;
     const char *old_id, *new_id;
-    json_t *taken; /* SKU: the units that it took in addition */
+    json_t *taken;  /* SKU: the units that it took in addition */
+    json_t *prices; /* SKU: its price at the exchange, if that changed later; "": the currency */
 };
 
 /* The command restocks nothing, so it takes all parts of a new kit, even those that the old order has. */
@@ -91,6 +89,7 @@ static void write_if_changed(struct text *t, const struct losses *l, const struc
     if (then == NULL || json_equal(then, last)) {
         return;
     }
+    json_object_set_new(x->prices, sku, json_deep_copy(then));
     text_appendf(t, "%s",
                  t->len > 0 ? ", " : "the sale's prices changed after the exchange (at the time, ");
     if (json_is_string(then)) {
@@ -125,13 +124,16 @@ static void write_changed_prices(struct text *t, const struct losses *l, const s
 }
 
 /* Moves the row's command into its description, for a person who has removed the obstacle. Scripts find it by the words
- * before it. */
-static void withhold_command(json_t *row, const char *why)
+ * before it. Its steps become deferred. */
+static void withhold_command(json_t *row, const char *obstacle, const char *why)
 {
     if (losses_text(row, "command")[0] != '\0') {
         losses_describe(row, "; no command is listed, because %s, this repeats it: %s", why,
                         losses_text(row, "command"));
         json_object_set_new(row, "command", json_null());
+        json_object_set(row, "deferred_steps", json_object_get(row, "steps"));
+        json_object_set_new(row, "steps", json_array());
+        losses_set_obstacle(row, obstacle);
     }
 }
 
@@ -159,11 +161,13 @@ static void list_texts(struct losses *l, const struct exchange *x)
 {
     json_t *row =
         losses_add(l, "order_change", x->new_id, LOSS_MANUAL, "the reference or note was changed");
+    const json_t *last = losses_last_event(l, x->new_id);
+    losses_set_change(row, "order.texts", "{s:s, s:s}", "reference", losses_text(last, "reference"),
+                      "note", losses_text(last, "note"));
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         const char *name = order_text_rules[i].name;
         if (needs_text(l, x, name)) {
-            losses_add_command(row, "command", "order set " NEW_ID " --%s=%s", x->new_id, name,
-                               shell_word(losses_text(losses_last_event(l, x->new_id), name)));
+            losses_add_order_set(row, true, "--%s=%s", name, shell_word(losses_text(last, name)));
             losses_expect(l, row,
                           json_pack("{s:s, s:s}", "action", "order.describe", "order", x->new_id));
         }
@@ -181,79 +185,104 @@ static bool needs_closing(const struct losses *l, const struct exchange *x)
 
 static void list_closing(struct losses *l, const struct exchange *x)
 {
-    struct text word = TEXT_INIT;
-    text_appendf(&word, NEW_ID, x->new_id);
-    json_t *row = losses_list_closing(l, losses_last_event(l, x->new_id), text_cstring(&word));
+    json_t *row = losses_list_closing(l, losses_last_event(l, x->new_id), true);
     losses_expect(l, row, json_pack("{s:s, s:s}", "action", "order.describe", "order", x->new_id));
-    text_close(&word);
 }
 
 /* ---- the command ---- */
 
-/* Appends a command for each held-back SKU: one that releases its units, or one that takes them off sale again. */
-static void write_adjustments(struct text *t, const struct losses *l, const struct exchange *x,
-                              bool release)
+/* Writes the words that release the held-back units of the exchange's SKU with this number, or take them off sale again. */
+static void write_adjustment(struct text *t, const struct losses *l, const struct exchange *x,
+                             const char *sku, size_t number, bool release)
 {
-    json_t *value;
-    const char *sku;
-    size_t number = 0;
-    json_object_foreach(x->taken, sku, value)
-    {
-        char step[32];
-        snprintf(step, sizeof step, "%s-%zu", release ? "release" : "retake", ++number);
-        text_appendf(t,
-                     "holdfastctl sku adjust%s --reason '" HELD_BACK_RELEASE
-                     "%s' --idempotency-key %s -- %s %s%" PRId64 "%s",
-                     release ? "" : " --yes", x->new_id, losses_key(l, step, x->new_id),
-                     shell_word(sku), release ? "" : "-", (int64_t)json_integer_value(value),
-                     release ? " && " : "; ");
-    }
+    char step[32];
+    snprintf(step, sizeof step, "%s-%zu", release ? "release" : "retake", number);
+    text_clear(t);
+    text_appendf(
+        t, "sku adjust%s --reason '" HELD_BACK_RELEASE "%s' --idempotency-key %s -- %s %s%" PRId64,
+        release ? "" : " --yes", x->new_id, losses_key(l, step, x->new_id), shell_word(sku),
+        release ? "" : "-", losses_number(x->taken, sku));
 }
 
-static void write_exchange(struct text *t, const struct losses *l, const struct exchange *x)
+/* Adds the step of the exchange itself, and appends it to the shell command t. */
+static void add_exchange(json_t *row, struct text *t, const struct losses *l,
+                         const struct exchange *x)
 {
     const json_t *lines = json_object_get(x->placed, "lines");
     const char *user = losses_text(x->placed, "user");
+    struct text options = TEXT_INIT;
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        text_appendf(&options, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
+                     losses_number(line, "quantity"));
+    }
+    if (strcmp(user, losses_text(x->given, "user")) != 0) {
+        text_appendf(&options, " --user=%s", shell_word(user));
+    }
+    text_appendf(&options, " --waive-difference --no-restock --idempotency-key %s",
+                 losses_key(l, "exchange", x->new_id));
+    json_t *step = losses_add_step(row, "steps", "order exchange %s%s", x->old_id, options.data);
+    json_object_set_new(step, "creates_order", json_string(x->new_id));
+
     bool is_followed = losses_find_event(l, x->new_id, "order.exchanged") != NULL ||
                        needs_texts(l, x) || needs_closing(l, x);
     if (is_followed) {
         text_appendf(t, "order_%s=$(", x->new_id);
     }
     if (losses_find_event(l, x->old_id, "order.exchange_placed") != NULL) {
-        text_appendf(t, "holdfastctl order exchange " NEW_ID, x->old_id);
+        json_object_set_new(step, "uses_order", json_string(x->old_id));
+        text_appendf(t, "holdfastctl order exchange " LOSSES_NEW_ID, x->old_id);
     } else {
         text_appendf(t, "holdfastctl order exchange %s", x->old_id);
     }
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        text_appendf(t, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
-                     losses_number(line, "quantity"));
-    }
-    if (strcmp(user, losses_text(x->given, "user")) != 0) {
-        text_appendf(t, " --user=%s", shell_word(user));
-    }
-    text_appendf(t, " --waive-difference --no-restock --idempotency-key %s%s",
-                 losses_key(l, "exchange", x->new_id), is_followed ? " -o plain)" : "");
+    text_appendf(t, "%s%s", options.data, is_followed ? " -o plain)" : "");
+    text_close(&options);
 }
 
 static void set_command(json_t *row, const struct losses *l, const struct exchange *x)
 {
-    struct text t = TEXT_INIT;
-    if (json_object_size(x->taken) == 0) {
-        write_exchange(&t, l, x);
+    struct text t = TEXT_INIT, undo = TEXT_INIT, words = TEXT_INIT;
+    const json_t *units;
+    const char *sku;
+    size_t number = 0;
+    json_object_foreach(x->taken, sku, units)
+    {
+        write_adjustment(&words, l, x, sku, ++number, true);
+        json_t *step = losses_add_step(row, "steps", "%s", words.data);
+        text_appendf(&t, "holdfastctl %s && ", words.data);
+        write_adjustment(&words, l, x, sku, number, false);
+        json_object_set_new(step, "undo", losses_make_step(words.data));
+        text_appendf(&undo, "holdfastctl %s; ", words.data);
+    }
+    if (number == 0) {
+        add_exchange(row, &t, l, x);
     } else {
-        write_adjustments(&t, l, x, true);
         text_appendf(&t, "{ ");
-        write_exchange(&t, l, x);
-        text_appendf(&t, " || { ");
-        write_adjustments(&t, l, x, false);
-        text_appendf(&t, "false; }; }");
+        add_exchange(row, &t, l, x);
+        text_appendf(&t, " || { %sfalse; }; }", text_cstring(&undo));
     }
     json_object_set_new(row, "command", json_string(text_cstring(&t)));
     text_close(&t);
+    text_close(&undo);
+    text_close(&words);
 }
 
 /* ---- rows ---- */
+
+static void set_exchange_change(json_t *row, const struct exchange *x)
+{
+    losses_set_change(row, "order.exchange", "{s:s, s:O?, s:o?, s:O, s:b}", "replaces", x->old_id,
+                      "previous_user_id", json_object_get(x->given, "user"), "lines",
+                      x->given != NULL ? losses_refunded_lines(x->given) : NULL, "held_back",
+                      x->taken, "depends_on_prices", changes_units(x));
+    losses_add_details(row, "{s:O?}", "earlier_currency", json_object_get(x->prices, ""));
+    json_object_del(x->prices, "");
+    losses_add_details(row, "{s:O}", "earlier_prices", x->prices);
+    if (x->given == NULL) {
+        losses_set_obstacle(row, "old_order_unknown");
+        losses_add_task(row, "repeat_by_hand");
+    }
+}
 
 /* difference: the refund that the exchange made, or NULL. Returns whether its row has a command. */
 static bool list_exchange(struct losses *l, const json_t *placed, const json_t *difference)
@@ -261,7 +290,8 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
     struct exchange x = {.placed = placed,
                          .old_id = losses_text(placed, "replaces"),
                          .new_id = losses_text(placed, "order"),
-                         .taken = json_object()};
+                         .taken = json_object(),
+                         .prices = json_object()};
     struct text t = TEXT_INIT;
     x.given = losses_find_event(l, x.old_id, "order.exchanged");
     count_units(l, &x);
@@ -293,10 +323,12 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
         }
     }
     if (t.len > 0) {
-        withhold_command(row, text_cstring(&t));
+        withhold_command(row, "prices_changed", text_cstring(&t));
     }
+    set_exchange_change(row, &x);
     text_close(&t);
     json_decref(x.taken);
+    json_decref(x.prices);
     return losses_text(row, "command")[0] != '\0';
 }
 
@@ -305,11 +337,17 @@ static bool list_half_exchange(struct losses *l, const json_t *given)
 {
     const char *new_id = losses_text(given, "replaced_by");
     if (losses_find_event(l, new_id, "order.exchange_placed") == NULL) {
-        losses_add(l, "exchange", new_id, LOSS_MANUAL,
-                   "order %s of %s was exchanged, but PostgreSQL has no record of the new order: "
-                   "find out what it contained, and repeat the exchange with 'order exchange' "
-                   "before selling resumes",
-                   losses_text(given, "order"), losses_text(given, "user"));
+        json_t *row = losses_add(
+            l, "exchange", new_id, LOSS_MANUAL,
+            "order %s of %s was exchanged, but PostgreSQL has no record of the new order: "
+            "find out what it contained, and repeat the exchange with 'order exchange' "
+            "before selling resumes",
+            losses_text(given, "order"), losses_text(given, "user"));
+        losses_set_change(row, "order.exchange", "{s:s, s:s, s:o}", "replaces",
+                          losses_text(given, "order"), "previous_user_id",
+                          losses_text(given, "user"), "lines", losses_refunded_lines(given));
+        losses_set_obstacle(row, "new_order_unknown");
+        losses_add_task(row, "repeat_by_hand");
         return false;
     }
     return true;
@@ -373,7 +411,7 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
             losses_list_refund(l, first, event, second != NULL ? second : event, true);
         }
         for (; !is_whole && row < json_array_size(l->rows); row++) {
-            withhold_command(json_array_get(l->rows, row),
+            withhold_command(json_array_get(l->rows, row), "earlier_exchange",
                              "an earlier exchange has no command either. After that exchange, "
                              "in the same shell");
         }

@@ -93,6 +93,7 @@ static void hold_back(struct losses *l, const struct history *h, json_t *row)
         if (units > 0) {
             losses_count(l->units, sku, -units);
             losses_count(l->held_back, sku, units);
+            losses_count(losses_object(losses_object(row, "details"), "held_back"), sku, units);
             losses_add_command(row, "release_command",
                                "sku adjust --reason '" HELD_BACK_RELEASE
                                "%s' --idempotency-key %s -- %s "
@@ -138,10 +139,15 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     text_close(&t);
     losses_set_money(row, json_object_get(h->last, "amount"), json_object_get(h->last, "currency"));
     losses_set_order(row, h->last, h->paid);
+    losses_set_change(row, "order.place", "{s:b, s:b, s:O?, s:{}}", "from_line",
+                      json_object_get(h->placed, "from_line") != NULL, "exchanges_closed",
+                      json_object_get(h->last, "exchanges_closed") != NULL, "replaced_by",
+                      json_object_get(exchanged, "replaced_by"), "held_back");
     if (holds_units) {
         hold_back(l, h, row);
     } else if (losses_is_type(h->ended, "order.expired")) {
         losses_describe(row, "; its units are on sale, so check for a late payment");
+        losses_add_task(row, "check_late_payment");
     }
     if (exchanged != NULL && losses_text(row, "release_command")[0] == '\0') {
         losses_set_action(row, LOSS_NONE); /* the next order has the units */
@@ -175,6 +181,7 @@ void losses_mark_short_orders(const struct losses *l, json_t *rows)
             covers_shortage(l, losses_text(row, "id"), shortages)) {
             losses_set_action(row, LOSS_MANUAL);
             losses_describe(row, "; its units are not in stock, so they could not be held back");
+            losses_set_obstacle(row, "not_in_stock");
         }
     }
     json_decref(shortages);
@@ -190,10 +197,12 @@ static enum ctl_exit replay_end(struct losses *l, const struct history *h)
     struct reply reply;
     /* A refusal means that the order has ended or was paid since the restore. */
     enum ctl_exit rv = l->dry ? CTL_OK : losses_submit(l, &c, &reply);
-    losses_add(l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s",
-               losses_text(h->last, "user"),
-               losses_is_type(h->ended, "order.expired") ? "had expired, and is cancelled"
-                                                         : "was cancelled");
+    json_t *row = losses_add(
+        l, "cancellation", h->id, LOSS_REPLAYED, "the order of %s %s", losses_text(h->last, "user"),
+        losses_is_type(h->ended, "order.expired") ? "had expired, and is cancelled"
+                                                  : "was cancelled");
+    losses_set_change(row, "order.cancel", "{s:s, s:b}", "user_id", losses_text(h->last, "user"),
+                      "expired", losses_is_type(h->ended, "order.expired"));
     return rv;
 }
 
@@ -255,6 +264,8 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
     if (*paid) {
         json_t *row = losses_add(l, "payment", h->id, LOSS_REPLAYED, "%s paid with payment %s",
                                  losses_text(h->last, "user"), payment);
+        losses_set_change(row, "order.pay", "{s:s, s:o}", "user_id", losses_text(h->last, "user"),
+                          "payment_id", ctl_text_or_null(payment));
         losses_set_money(row, json_object_get(h->paid, "amount"),
                          json_object_get(h->paid, "currency"));
     }

@@ -4,6 +4,7 @@
  * missing. So if such a SKU is lost together with its orders, a person must create it again, and nothing is settled before
  * that: each SKU's units are taken off sale once, under one idempotency key. The cluster is on hold meanwhile. */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
@@ -118,18 +119,27 @@ bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *e
 {
     struct kit_text k;
     const char *why = read_kit(entry, &k);
+    losses_set_change(row, "sku.put", "{s:s, s:n, s:I, s:n}", "by", losses_text(entry, "by"),
+                      "title", "parts_count", (json_int_t)losses_number(entry, "amount"), "parts");
     if (why != NULL) {
+        losses_add_details(row, "{s:s}", "audit_text", losses_text(entry, "reason"));
+        losses_set_obstacle(row, "parts_unknown");
+        losses_add_task(row, "repeat_by_hand");
         losses_describe(row, "; no command is listed, because %s: %s", why,
                         losses_text(entry, "reason"));
         return false;
     }
     struct text options = TEXT_INIT;
+    json_t *parts = json_array();
     for (size_t i = 0; i < k.count; i++) {
         if (known_skus_find(&l->skus, str_from(k.skus[i])) == NULL) { /* the part is lost too */
             losses_add_command(row, "command", "sku put -- %s", shell_word(k.skus[i]));
         }
         text_appendf(&options, " --part=%s=%s", shell_word(k.skus[i]), k.quantities[i]);
+        json_array_append_new(parts, json_pack("{s:s, s:I}", "sku", k.skus[i], "quantity",
+                                               (json_int_t)strtoll(k.quantities[i], NULL, 10)));
     }
+    losses_add_details(row, "{s:s, s:o}", "title", k.title, "parts", parts);
     losses_add_command(row, "command", "sku put --title=%s%s -- %s", shell_word(k.title),
                        text_cstring(&options), shell_word(losses_text(entry, "about")));
     text_close(&options);
@@ -189,6 +199,7 @@ static void list_lost_parts(struct losses *l)
                                      parts, parts == 1 ? "part" : "parts");
             json_object_set(l->lost_parts, sku,
                             losses_add_kit_command(l, row, value) ? value : json_true());
+            losses_add_details(row, "{s:b}", "ordered", json_object_get(ordered, sku) != NULL);
         }
     }
     json_object_foreach(ordered, sku, value)
@@ -196,10 +207,14 @@ static void list_lost_parts(struct losses *l)
         if (known_skus_find(&l->skus, str_from(sku)) == NULL &&
             json_object_get(created, sku) == NULL) {
             json_object_set_new(l->lost_parts, sku, json_true());
-            losses_add(
+            json_t *row = losses_add(
                 l, "sku", sku, LOSS_MANUAL,
                 "the SKU was created after the backup, and PostgreSQL has no record of whether it "
                 "had parts: create it again with 'sku put', adding --part if it had any");
+            losses_set_change(row, "sku.put", "{s:n, s:n, s:n, s:n, s:b}", "by", "title",
+                              "parts_count", "parts", "ordered", true);
+            losses_set_obstacle(row, "parts_unknown");
+            losses_add_task(row, "repeat_by_hand");
         }
         l->needs_parts = l->needs_parts || json_object_get(l->lost_parts, sku) != NULL;
     }

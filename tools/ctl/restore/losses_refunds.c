@@ -26,6 +26,22 @@ void losses_count_refunded(const struct losses *l, json_t *counts, const json_t 
                        factor);
 }
 
+json_t *losses_refunded_lines(const json_t *event)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    bool is_stated = json_object_get(json_array_get(lines, 0), "refunded_now") != NULL;
+    json_t *refunded = json_array();
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        json_int_t units = losses_number(line, is_stated ? "refunded_now" : "quantity");
+        if (units > 0) {
+            json_array_append_new(refunded, json_pack("{s:s, s:I}", "sku", losses_text(line, "sku"),
+                                                      "quantity", units));
+        }
+    }
+    return refunded;
+}
+
 /* ---- refunds that the platform reported ---- */
 
 /* What the platform reports: how much of a payment was refunded in total at some time. */
@@ -131,6 +147,16 @@ static void list_reports(struct losses *l, const char *order, const json_t *last
         after < before && restores_units(units) ? ", and its units count as sold again" : "",
         in_cluster && payment[0] == '\0' ? ": resend the payment platform's event" : "");
     ctl_put_money(row, after - before, losses_text(last, "currency"));
+    losses_set_change(row, "payment.refunded", "{s:o, s:o?, s:o, s:o, s:o, s:b}", "payment_id",
+                      ctl_text_or_null(payment), "refunded_total",
+                      has_money ? json_integer(after) : NULL, "as_of", ctl_json_time(time_of(last)),
+                      "reason", ctl_text_or_null(losses_text(last, "reason")), "lines",
+                      losses_refunded_lines(units), "sold_again",
+                      after < before && restores_units(units));
+    if (in_cluster && payment[0] == '\0') {
+        losses_set_obstacle(row, "payment_unknown");
+        losses_add_task(row, "resend_payment_events");
+    }
     if (!in_cluster || payment[0] == '\0') {
         return;
     }
@@ -197,6 +223,7 @@ static void add_refund_command(struct losses *l, json_t *row, const char *order,
     snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
     if (write_refund_options(l, &options, money, units) && l->format < STATED_AMOUNT_FORMAT) {
         losses_describe(row, "; raise the data format again before you run the command");
+        losses_add_task(row, "raise_format");
     }
     losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
                        text_cstring(&options), losses_key(l, step, order));
@@ -222,10 +249,12 @@ static bool list_restock(struct losses *l, const char *order, const json_t *even
 {
     if (restores_units(event)) {
         json_object_set_new(l->restocking, order, json_true());
-        losses_add(l, "refund", order, LOSS_NONE, "units were restocked after the refund%s",
-                   in_cluster && !is_restocked_by_clearing(l, event)
-                       ? "; they are included in the stock rows, so do not restock them again"
+        bool is_counted = in_cluster && !is_restocked_by_clearing(l, event);
+        json_t *row = losses_add(
+            l, "refund", order, LOSS_NONE, "units were restocked after the refund%s",
+            is_counted ? "; they are included in the stock rows, so do not restock them again"
                        : "");
+        losses_set_change(row, "order.restock", "{s:b}", "in_stock_rows", is_counted);
     }
     if (json_object_get(l->restocking, order) == NULL) {
         return false;
@@ -256,6 +285,10 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
         losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE,
                    "the order was refunded%s%s%s", by[0] != '\0' ? " by " : "", by,
                    restocked ? "; its restocked units are included in the stock rows" : "");
+    losses_set_change(
+        row, "order.refund", "{s:o, s:o, s:o, s:b, s:b}", "by", ctl_text_or_null(by), "reason",
+        ctl_text_or_null(losses_text(money, "reason")), "lines", losses_refunded_lines(units),
+        "partial", losses_is_type(money, "order.partially_refunded"), "in_stock_rows", restocked);
     if (restocked) {
         losses_count_refunded(l, l->returned, units, 1);
     }
@@ -267,6 +300,27 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
 }
 
 /* ---- payments that paid no order ---- */
+
+static void set_returnable_change(json_t *row, const json_t *event, bool lost)
+{
+    const char *review = losses_text(event, "review_reason");
+    bool returned = losses_is_type(event, "payment.returned");
+    bool in_part = losses_is_type(event, "payment.partially_returned");
+    json_int_t total = 0;
+    if (returned || in_part) {
+        total = losses_number(event, in_part ? "refunded_amount" : "paid_amount");
+    }
+    losses_set_change(row, lost ? "payment.unapplied" : "payment.returned",
+                      "{s:o, s:o, s:b, s:I, s:o}", "order_id",
+                      ctl_text_or_null(losses_text(event, "order")), "review_reason",
+                      ctl_text_or_null(review), "returned", returned, "refunded_total", total,
+                      "as_of", ctl_json_time(time_of(event)));
+    if (lost && in_part) {
+        losses_add_task(row, "resend_payment_events");
+    } else if (lost && !returned) {
+        losses_add_task(row, review[0] != '\0' ? "review_payment" : "return_payment");
+    }
+}
 
 void losses_list_returnable(struct losses *l, const char *id, const json_t *event)
 {
@@ -287,6 +341,7 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
                              "the payment paid no order%s", state);
     losses_set_money(row, json_object_get(event, "paid_amount"),
                      json_object_get(event, "paid_currency"));
+    set_returnable_change(row, event, lost);
     if (lost) {
         return;
     }

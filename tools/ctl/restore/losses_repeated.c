@@ -147,6 +147,18 @@ static void say_row(const json_t *row)
     text_close(&line);
 }
 
+void losses_hint_apply(const struct losses *l)
+{
+    for (size_t i = 0; i < json_array_size(l->rows); i++) {
+        const json_t *row = json_array_get(l->rows, i);
+        if (is_open(row) && json_array_size(json_object_get(row, "steps")) > 0) {
+            ctl_hint("holdfastctl cluster apply-losses losses.json, with the list that holdfastctl "
+                     "cluster resume --dry-run -o json prints during the hold");
+            return;
+        }
+    }
+}
+
 void losses_say_unrepeated(const struct losses *l)
 {
     size_t count = 0, named = 0;
@@ -173,4 +185,5 @@ void losses_say_unrepeated(const struct losses *l)
     if (named < count) {
         fprintf(stderr, "  and %zu more: see the column REPEATED of the list\n", count - named);
     }
+    losses_hint_apply(l);
 }

@@ -124,16 +124,21 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
         rv = take_off_sale(l, response->skus->items[0], -sum, &left);
     }
     if (rv == CTL_OK && sum < 0 && left < -sum) {
-        losses_add(l, "stock", id, LOSS_HELD_BACK,
-                   "%" PRId64 " %s taken off sale for lost orders and stock changes", -sum - left,
-                   -sum - left == 1 ? "unit is" : "units are");
+        json_t *row = losses_add(l, "stock", id, LOSS_HELD_BACK,
+                                 "%" PRId64 " %s taken off sale for lost orders and stock changes",
+                                 -sum - left, -sum - left == 1 ? "unit is" : "units are");
+        losses_set_change(row, "stock.decrease", "{s:I}", "units", (json_int_t)(-sum - left));
     }
     if (rv == CTL_OK && (sum > 0 || is_new)) {
         json_t *row =
             losses_add(l, "stock", id, LOSS_MANUAL,
                        "%s%" PRId64 " delivered or restocked units are left after lost orders",
                        is_new ? "the SKU is new; " : "", sum > 0 ? sum : 0);
-        if (response != NULL && response->skus->items[0]->missing > 0) {
+        bool has_missing = response != NULL && response->skus->items[0]->missing > 0;
+        losses_set_change(row, "stock.increase", "{s:I, s:b, s:b}", "units",
+                          (json_int_t)(sum > 0 ? sum : 0), "created", is_new, "has_missing_units",
+                          has_missing);
+        if (has_missing) {
             losses_describe(row, "; add them before any refund or exchange of this SKU, which "
                                  "would cancel its missing units");
         }
@@ -152,12 +157,17 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
     }
     if (rv == CTL_OK && left > 0) {
         losses_count(l->short_skus, id, left);
-        losses_add(l, "stock", id, LOSS_MANUAL,
-                   "lost orders have %" PRId64 " more units than can be taken off sale, so the "
-                   "SKU's sales are paused: lower their oversell allowances with the commands of "
-                   "their rows before you resume them. After the next delivery, you can raise them "
-                   "again and run: holdfastctl sku write-off --reason '" REASON "' -- %s %" PRId64,
-                   left, shell_word(id), left);
+        json_t *row = losses_add(
+            l, "stock", id, LOSS_MANUAL,
+            "lost orders have %" PRId64 " more units than can be taken off sale, so the "
+            "SKU's sales are paused: lower their oversell allowances with the commands of "
+            "their rows before you resume them. After the next delivery, you can raise them "
+            "again and run: holdfastctl sku write-off --reason '" REASON "' -- %s %" PRId64,
+            left, shell_word(id), left);
+        losses_set_change(row, "stock.shortfall", "{s:I}", "units", (json_int_t)left);
+        losses_set_obstacle(row, "not_in_stock");
+        losses_add_step(row, "deferred_steps", "sku write-off --reason '" REASON "' -- %s %" PRId64,
+                        shell_word(id), left);
     }
     ctl_free(response);
     return rv;
@@ -227,10 +237,15 @@ enum ctl_exit losses_settle_stock(struct losses *l)
         }
         losses_count(l->units, sku, losses_number(change, "change"));
         count_held_back(l, sku, change);
-        losses_add(l, "stock_change", sku, LOSS_NONE,
-                   "%s of %+" PRId64 " by %s%s%s; it is included in the SKU's stock row",
-                   losses_text(change, "kind"), losses_number(change, "change"),
-                   losses_text(change, "by"), reason[0] != '\0' ? ": " : "", reason);
+        json_t *row =
+            losses_add(l, "stock_change", sku, LOSS_NONE,
+                       "%s of %+" PRId64 " by %s%s%s; it is included in the SKU's stock row",
+                       losses_text(change, "kind"), losses_number(change, "change"),
+                       losses_text(change, "by"), reason[0] != '\0' ? ": " : "", reason);
+        losses_set_change(row, "stock.change", "{s:s, s:I, s:s, s:o}", "kind",
+                          losses_text(change, "kind"), "units",
+                          (json_int_t)losses_number(change, "change"), "by",
+                          losses_text(change, "by"), "reason", ctl_text_or_null(reason));
     }
     enum ctl_exit rv = CTL_OK;
     json_object_foreach(l->units, sku, value)

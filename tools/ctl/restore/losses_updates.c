@@ -22,10 +22,16 @@ static enum ctl_exit replay_hold(struct losses *l, const char *id, const json_t 
         c.order_extend.pay_by_ms > order->pay_by_ms) {
         rv = losses_submit(l, &c, &reply);
     }
-    losses_add(l, "order_change", id, reply.result == RESULT_OK ? LOSS_REPLAYED : LOSS_MANUAL,
-               "a payment is under way, and the order %s it until %s: resend the platform's event "
-               "payment.pending when selling has resumed",
-               reply.result == RESULT_OK ? "waits for" : "should wait for", pay_by);
+    json_t *row = losses_add(
+        l, "order_change", id, reply.result == RESULT_OK ? LOSS_REPLAYED : LOSS_MANUAL,
+        "a payment is under way, and the order %s it until %s: resend the platform's event "
+        "payment.pending when selling has resumed",
+        reply.result == RESULT_OK ? "waits for" : "should wait for", pay_by);
+    losses_set_change(row, "payment.pending", "{s:s}", "pay_by", pay_by);
+    losses_add_task(row, "resend_payment_events");
+    if (reply.result != RESULT_OK) {
+        losses_set_obstacle(row, "refused");
+    }
     return rv;
 }
 
@@ -40,13 +46,17 @@ static enum ctl_exit settle_deadline(struct losses *l, const char *id, const jso
         return replay_hold(l, id, event, order);
     }
     if (!pending && order->payment_pending) {
-        losses_add(l, "order_change", id, LOSS_MANUAL,
-                   "the payment that was under way has failed: resend the platform's event "
-                   "payment.failed when selling has resumed");
+        json_t *row =
+            losses_add(l, "order_change", id, LOSS_MANUAL,
+                       "the payment that was under way has failed: resend the platform's event "
+                       "payment.failed when selling has resumed");
+        losses_set_change(row, "payment.failed", "{}");
+        losses_add_task(row, "resend_payment_events");
     }
     if (strcmp(pay_by, present) > 0) {
         json_t *row = losses_add(l, "order_change", id, LOSS_MANUAL,
                                  "the payment deadline was extended to %s", pay_by);
+        losses_set_change(row, "order.extend", "{s:s}", "pay_by", pay_by);
         losses_add_command(row, "command", "order extend %s --until %s --idempotency-key %s", id,
                            shell_word(pay_by), losses_key(l, "extend", id));
     }
@@ -69,6 +79,8 @@ static void list_extras(struct losses *l, const char *id, const json_t *event,
     if (!same) {
         json_t *row = losses_add(l, "order_change", id, LOSS_MANUAL,
                                  "the extras were changed, and so was the total to pay");
+        losses_set_change(row, "order.extras", "{s:o}", "extras",
+                          extras != NULL ? json_deep_copy(extras) : json_array());
         losses_set_money(row, json_object_get(event, "amount"), json_object_get(event, "currency"));
         losses_add_command(row, "command", "order set %s%s", id,
                            options.len > 0 ? text_cstring(&options) : " --extra ''");
@@ -83,6 +95,7 @@ static void list_texts(struct losses *l, const char *id, const json_t *event,
     if (strcmp(reference, order->reference) != 0 || strcmp(note, order->note) != 0) {
         json_t *row =
             losses_add(l, "order_change", id, LOSS_MANUAL, "the reference or note was changed");
+        losses_set_change(row, "order.texts", "{s:s, s:s}", "reference", reference, "note", note);
         losses_add_command(row, "command", "order set %s --reference=%s", id,
                            shell_word(reference));
         if (strcmp(note, order->note) != 0) {
@@ -91,14 +104,14 @@ static void list_texts(struct losses *l, const char *id, const json_t *event,
     }
 }
 
-json_t *losses_list_closing(struct losses *l, const json_t *event, const char *order_word)
+json_t *losses_list_closing(struct losses *l, const json_t *event, bool is_new)
 {
     bool closed = json_object_get(event, "exchanges_closed") != NULL;
     json_t *row =
         losses_add(l, "order_change", losses_text(event, "order"), LOSS_MANUAL,
                    "the order was %s to its buyer's exchanges", closed ? "closed" : "opened");
-    losses_add_command(row, "command", "order set %s --exchanges %s", order_word,
-                       closed ? "closed" : "open");
+    losses_set_change(row, "order.exchanges_closed", "{s:b}", "exchanges_closed", closed);
+    losses_add_order_set(row, is_new, "--exchanges %s", closed ? "closed" : "open");
     return row;
 }
 
@@ -117,7 +130,7 @@ enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool i
     }
     list_texts(l, id, event, order);
     if ((json_object_get(event, "exchanges_closed") != NULL) != (order->exchanges_closed != 0)) {
-        (void)losses_list_closing(l, event, id);
+        (void)losses_list_closing(l, event, false);
     }
     ctl_free(response);
     return rv;

@@ -28,8 +28,8 @@ static void say_needs_parts(void)
 {
     ctl_say("the losses cannot be settled yet, because lost orders contain SKUs that are missing "
             "from the cluster: the cluster stays on hold");
-    ctl_hint("create each listed SKU with its command, or with holdfastctl sku put SKU --part "
-             "PART=UNITS; then run holdfastctl cluster resume");
+    ctl_hint("create the listed SKUs with holdfastctl cluster apply-losses, or with holdfastctl "
+             "sku put SKU --part PART=UNITS; then run holdfastctl cluster resume --dry-run again");
 }
 
 static enum ctl_exit settle(struct losses *l)
@@ -40,7 +40,7 @@ static enum ctl_exit settle(struct losses *l)
     enum ctl_exit rv = losses_settle_access(l);
     rv = rv == CTL_OK ? losses_read_parts(l) : rv;
     if (rv != CTL_OK || l->needs_parts) {
-        return rv;
+        return rv == CTL_OK ? losses_link_rows(l) : rv;
     }
     /* The stock rows need the sums of the orders, but their commands come first: a refund that restocks nothing is taken
      * for that of a missing unit, as long as the SKU has one. Exchanges come last, because they may need a lost offer. */
@@ -56,7 +56,7 @@ static enum ctl_exit settle(struct losses *l)
     append_rows(l, order_rows);
     rv = rv == CTL_OK ? losses_list_changes(l) : rv;
     append_rows(l, exchange_rows);
-    return rv;
+    return rv == CTL_OK ? losses_link_rows(l) : rv;
 }
 
 static enum ctl_exit end_hold(struct ctl *ctl)
@@ -243,8 +243,8 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
             l->format, unrecorded_changes(l->format));
         break;
     }
-    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then follow "
-             "docs/reference/restore-losses.md");
+    ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then holdfastctl "
+             "cluster apply-losses losses.json; see docs/reference/restore-losses.md");
 }
 
 /* ---- cluster resume ---- */
@@ -272,7 +272,7 @@ static enum ctl_exit read_losses(struct losses *l, bool has_database, bool *aske
     struct ctl *ctl = l->ctl;
     struct ctl_servers s;
     *asked = false;
-    if (ctl_given(ctl, "no-postgres")) {
+    if (parse_find(&ctl->arguments, "no-postgres") != NULL && ctl_given(ctl, "no-postgres")) {
         return ctl_value(ctl, "postgres-url")->explicit
                    ? ctl_usage(ctl, "--no-postgres and --postgres-url cannot be used together")
                    : CTL_OK;
@@ -315,6 +315,7 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     }
     say_unknown(l, asked);
     if (l->dry) {
+        losses_hint_apply(l);
         return CTL_OK;
     }
     losses_say_unrepeated(l);

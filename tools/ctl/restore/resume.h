@@ -23,7 +23,7 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
 void resume_explain(const struct losses *l, enum resume_outcome outcome);
 
 /* Settles the losses of a cluster that is on hold and has adopted its database, and leaves it on hold. *rows is the list,
- * which the caller releases. ctl has the options of `cluster resume`. */
+ * which the caller releases. ctl has the options of `cluster resume` or `cluster apply-losses`. */
 enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows);
 
 /* Marks databases that are rebuilt from a backup, so that their adoption does not end the hold. */

@@ -1,0 +1,216 @@
+#!/usr/bin/env python3
+"""`cluster apply-losses` repeats what the listed shell commands repeat, survives interruptions, and does nothing unasked.
+
+Usage: restore_apply.py BUILD [CLASS | CLASS.test_name]...
+The classes Applied and Interrupted run the scenarios of restore_losses.py with this command in place of the shell.
+"""
+import fcntl
+import json
+import pathlib
+import resource
+import signal
+import subprocess
+
+import harness
+import restore_losses
+from holdfastctl import FAILURE, OK, REFUSED, UNKNOWN, USAGE
+from restore_losses import ODD
+
+
+class Applied(restore_losses.Losses):
+    @property
+    def journal(self):
+        return pathlib.Path(self.cluster.path(f"losses-{self.cluster.id}.journal"))
+
+    def run_apply(self, rows, *options, credential=None, **how):
+        """The environment has no PATH, and the connection is on the command line, from where the steps must get it."""
+        path = pathlib.Path(self.cluster.path("losses.json"))
+        path.write_text(rows if isinstance(rows, str) else json.dumps(rows))
+        return subprocess.run(
+            [self.cluster.holdfastctl, "cluster", "apply-losses", path, *options, *self.postgres,
+             "--endpoints", ",".join(self.cluster.endpoints()),
+             "--cluster-key-file", credential or self.cluster.link_keys.admin()],
+            env={"HOLDFAST_API_KEYS_FILE": str(self.api_keys)}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
+            timeout=120, **how)
+
+    def apply(self, rows, *options, status=OK):
+        done = self.run_apply(rows, "--yes", "-o", "json", *options)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return json.loads(done.stdout)
+
+    def results(self, rows, *options, status=OK):
+        return [(report["change"], report["result"]) for report in self.apply(rows, *options, status=status)]
+
+    def repeat(self, losses):
+        self.apply(losses)
+
+    def run_listed(self, losses):
+        self.repeat(losses)
+
+    run_each = run_listed
+
+    def release(self, losses, user):
+        self.apply(losses, "--release", next(row["id"] for row in losses if row.get("order", {}).get("user_id") == user))
+
+    def refuses(self, rows, *options, status=USAGE, says, **how):
+        done = self.run_apply(rows, *options, **how)
+        self.assertEqual((done.returncode, done.stdout), (status, ""), done.stderr)
+        self.assertIn(says, done.stderr)
+
+    def test_nothing_is_done_unasked(self):
+        self.sale({"A": 5})
+        order = self.order("ann", quantity=2)
+        self.save()
+        self.pay(order, 500)
+        self.cluster.ctl("order", "refund", order, "--line", "A=1", f"--reason={ODD}")
+        self.cluster.ctl("sale", "put", "S", "--offer", "A=300", f"--title={ODD}")
+        lost = self.order("bob")
+        self.cluster.stage.pay(lost, "stray", 1)
+        self.wait_persisted()
+        self.restore()
+        # This credential adopts the database but cannot settle, so the refund's payment is still missing.
+        weak = self.cluster.link_keys.credential("support/sam")
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres,
+                         "--cluster-key-file", weak, status=None)
+        losses = self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres, says="cluster apply-losses")
+        rows = {row["change"]: row for row in losses}
+        refund, sale = rows["order.refund"], rows["sale.put"]
+        self.assertEqual((refund["details"]["lines"], refund["details"]["reason"]), ([{"sku": "A", "quantity": 1}], ODD))
+        self.assertEqual((sale["details"]["fields"], sale["details"]["offers"]), ({"title": ODD}, {"A": {"unit_price": 300}}))
+        self.assertEqual(rows["order.pay"]["details"], {"user_id": "ann", "payment_id": f"pay-{order}"})
+        self.assertEqual((rows["order.place"]["details"]["held_back"], rows["stock.decrease"]["details"]),
+                         ({"A": 1}, {"units": 1}))
+        self.assertEqual(rows["payment.unapplied"]["tasks"], ["return_payment"])
+
+        self.assertEqual(self.results(losses, "--dry-run"),
+                         [("order.refund", "pending"), ("payment.unapplied", "manual"), ("sale.put", "pending")])
+        self.assertFalse(self.journal.exists())
+        self.refuses(losses, says=f"will run: order refund {order}")  # it is not confirmed
+        self.refuses(losses, "--yes", credential=weak, status=REFUSED, says="admin credential")
+        self.refuses(losses, "--yes", "--release", order, says="no row")
+        self.refuses(losses, "--yes", "--deferred", sale["key"], says="no row")
+        self.refuses([{**refund, "cluster_id": "another"}], "--yes", status=REFUSED, says="belongs to cluster another")
+        for text, says in (("[{", "line 1"), ("{}", "array"), ('[{"command": "true"}]', "saved again")):
+            self.refuses(text, "--yes", says=says)
+        for step, says in (({"arguments": ["cluster", "resume", "--yes"]}, "repeats no loss"),
+                           ({"arguments": ["sale", "pause", "S", "--context", "another"]}, "not allowed"),
+                           ({"arguments": ["sale", "pause", "--help"]}, "not allowed"),
+                           ({"arguments": ["sale", "pause", 1]}, "strings"), ("sale pause S", "invalid field")):
+            self.refuses([refund, {**sale, "steps": [step]}], "--yes", says=says)
+        self.refuses([refund, refund], "--yes", says="same key")
+        with self.journal.open() as journal:
+            fcntl.flock(journal, fcntl.LOCK_EX)
+            self.refuses(losses, "--yes", status=FAILURE, says="another process")
+        self.journal.write_text("damage\n")
+        self.refuses(losses, "--yes", status=FAILURE, says="damaged")
+        self.journal.unlink()
+        self.assertEqual((self.status(order), self.available()), ("pending_payment", 3))
+        self.refuses([refund, {**sale, "key": "older"}], "--yes", status=REFUSED, says="out of date")
+
+        self.assertEqual(self.results([refund]), [("order.refund", "applied")])
+        self.shell(refund["command"])
+        self.assertEqual(self.cluster.ctl_json("order", "get", order)["refunded_amount"], 250)
+        self.assertEqual(self.results(losses),
+                         [("order.refund", "already_applied"), ("payment.unapplied", "manual"), ("sale.put", "applied")])
+        self.assertEqual((self.cluster.ctl_json("sale", "get", "S")["title"], self.available()), (ODD, 2))
+        self.assertEqual(self.cluster.stage.place("S", "x", "x").code, "ON_HOLD")
+        self.resume()
+        self.cluster.ctl("sale", "put", "S", "--title", "Newer")
+        self.apply(losses)
+        for result in "applied", "already_applied":
+            self.assertEqual(self.results(losses, "--release", lost), [("order.place", result)])
+        self.assertEqual((self.cluster.ctl_json("sale", "get", "S")["title"], self.available()), ("Newer", 3))
+        self.cluster.ctl("audit", *self.postgres)
+
+    def test_a_refused_exchange_keeps_its_units_off_sale(self):
+        """It also waits for the earlier prices, blocks its refund, and succeeds when the cause is removed."""
+        self.sale({"A": 2, "B": 1, "cheap": 1})
+        order, late = self.bought("a", "A"), self.bought("b", "A")
+        self.save()
+        self.exchange(order, "--line", "cheap")
+        self.cluster.ctl("order", "refund", order, "--amount", "10")
+        self.cluster.ctl("sale", "put", "S", "--remove-offer", "cheap")
+        self.exchange(late, "--line", "B")
+        stock, losses = self.lose()
+        *chosen, left_out = losses
+        exchange, refund = chosen[-2:]
+        self.assertEqual((exchange["obstacle"], exchange["details"]["earlier_prices"], refund["obstacle"], refund["requires"]),
+                         ("prices_changed", {"cheap": 200}, "earlier_exchange", [exchange["key"]]))
+        self.assertEqual(self.results([left_out], status=FAILURE), [("order.exchange", "blocked")])  # by the sale's row
+        self.assertEqual(self.results(chosen)[-2:], [("order.exchange", "deferred"), ("order.refund", "deferred")])
+        both = ("--deferred", exchange["key"], "--deferred", refund["key"])
+        self.assertEqual([(report["result"], report["code"]) for report in self.apply(losses, *both, status=FAILURE)],
+                         [("failed", "NOT_FOUND"), ("blocked", None)])
+        self.assertEqual(self.stock(), stock)
+        self.cluster.ctl("sale", "put", "S", "--offer", "cheap=200")
+        new = self.apply(losses, *both)[0]["new_order_id"]
+        found = self.cluster.ctl_json("order", "get", order)
+        self.assertEqual((found["replaced_by"], found["refunded_amount"], self.stock()), (new, 60, stock))
+        self.resume()
+        self.assertIn("selling has resumed", self.apply([left_out], status=FAILURE)[0]["message"])
+        self.assertEqual(self.stock(), stock)
+        self.cluster.ctl("audit", *self.postgres)
+
+    def test_rows_that_must_wait(self):
+        """A clearing waits for its refunds, a draw for the end of the hold, and what follows a shortfall for a decision."""
+        ctl = self.cluster.ctl
+        self.cluster.stage.put_sku("A", 1)
+        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
+        self.cluster.shop("launch", "B", units=2, rehearsal=True)
+        self.pay(self.order("tester", "launch", "B"))
+        ctl("sale", "put", "lots", "--offer", "B=250", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",
+            "--allocation", "draw", "--draws", "+1h", "--draw-source", "dice")
+        ctl("denylist", "add", "--yes", "--", ODD)
+        self.save()
+        for user in "ab":
+            self.pay(self.order(user))
+        ctl("denylist", "remove", "--yes", "--", ODD)
+        ctl("eligibility", "grant", "S", "invited")
+        ctl("sale", "clear", "launch", "--yes")
+        ctl("sale", "put", "lots", "--draws", "now")
+        self.cluster.wait("the draw", lambda: self.cluster.ctl_succeeds("sale", "draw", "lots", "6", "--yes"))
+        _, losses = self.lose()
+        shortfall, sale = [row["key"] for row in losses if row["deferred_steps"]]
+        self.assertEqual(self.results(losses, "--deferred", sale, status=FAILURE), [("sale.put", "blocked")])
+        self.assertIn(("sale.clear", "blocked"), self.results([row for row in losses if row["kind"] != "refund"], status=FAILURE))
+        self.assertEqual([result for result in self.results(losses, status=FAILURE) if "applied" not in result[1]],
+                         [("stock.shortfall", "deferred"), ("order.place", "manual"), ("eligibility.grant", "failed"),
+                          ("sale.draw", "failed")])
+        self.assertEqual((self.available("B"), self.cluster.ctl_json("denylist", "list")), (2, []))
+        self.resume()
+        self.cluster.wait("the draw", lambda: ("sale.draw", "applied") in self.results(losses, status=FAILURE))
+        self.assertEqual(self.cluster.stage.place("S", "c", "c").code, "SALE_PAUSED")
+        self.cluster.ctl("sku", "adjust", "A", "+10")
+        for _ in range(2):  # the cluster recognizes the write-off even without the journal
+            self.apply(losses, "--deferred", shortfall)
+            self.journal.write_text("".join(line for line in self.journal.read_text().splitlines(True) if shortfall not in line))
+        self.apply(losses, "--deferred", sale)
+        self.assertEqual((self.available(), self.cluster.ctl_json("sale", "get", "S")["phase"]), (9, "open"))
+        self.assertIn(("eligibility.grant", "applied"), self.results(losses))  # the paused sale had refused it
+
+
+class Interrupted(Applied):
+    def repeat(self, losses):
+        """Ends the command after every step, before the journal has it, by a limit on the size of files.
+
+        In turn, the limit kills the command or fails its write, as a full disk does."""
+        with self.journal.open("a") as journal:
+            journal.write("{}" + " " * 65536 + "\n")  # so that the limit leaves room for the output of the steps
+        steps = sum(len(report["steps"]) for report in self.apply(losses, "--dry-run") if report["result"] == "pending")
+        for runs in range(3 * steps + 1):
+            size = self.journal.read_bytes().rindex(b"\n") + 120  # there is room to record one step
+            handler, status = ((signal.SIG_DFL, -signal.SIGXFSZ), (signal.SIG_IGN, UNKNOWN))[runs % 2]
+
+            def limit():
+                signal.signal(signal.SIGXFSZ, handler)
+                resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+                resource.setrlimit(resource.RLIMIT_FSIZE, (size, size))
+            done = self.run_apply(losses, "--yes", preexec_fn=limit)
+            if done.returncode != status:
+                break
+        self.assertEqual(done.returncode, OK, done.stdout + done.stderr)
+        self.assertGreaterEqual(runs, steps)
+
+
+if __name__ == "__main__":
+    harness.run_unittest()
