@@ -13,6 +13,7 @@
 #define GATEWAY_EXCHANGE_H
 
 #include "gateway/api/gateway.h"
+#include "gateway/api/handlers/payment_version.h"
 #include "gateway/api/upstream/author.h"
 #include "gateway/http/http_exchange.h"
 #include "net/client/client.h"
@@ -136,6 +137,7 @@ struct exchange {
         struct held_back held;
     } count;                 /* of a stock count: handlers/stock_count.c */
     struct json_fault fault; /* the first in the body */
+    struct version_check version_check;
     char scope_text[SCOPE_SIZE_MAX + 1];
     struct {
         struct str name, value; /* decoded, NUL-terminated */

@@ -158,7 +158,6 @@ void orders_pay(struct exchange *x)
     c.payment.order_version = (uint64_t)version;
     if (body_is_good(x, &f)) {
         c.key = json_payment_keep_id(id, key);
-        payment_fit_version(x, &c);
-        upstream_submit_how(x, &c, UPSTREAM_ALL, paid);
+        payment_submit(x, &c, paid);
     }
 }

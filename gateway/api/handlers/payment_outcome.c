@@ -59,6 +59,18 @@ bool payment_format_is_before_5(const struct exchange *x)
     return format != 0 && format < 5;
 }
 
+bool payment_keep(struct exchange *x, const struct command *c)
+{
+    uint8_t bytes[EXCHANGE_COMMAND_INLINE]; /* The texts of c can point into x->command. */
+    x->command.size = command_encode(c, bytes, sizeof bytes);
+    if (x->command.size == 0) {
+        problem_send(x, PROBLEM_INVALID_REQUEST, "", "The values contradict each other.");
+        return false;
+    }
+    memcpy(x->command.bytes, bytes, x->command.size);
+    return true;
+}
+
 void payment_fit_version(const struct exchange *x, struct command *c)
 {
     uint32_t format = client_format(x->gateway->client);

@@ -29,6 +29,9 @@ static inline bool payment_is_too_new(const struct exchange *x)
     return x->command.outcome == CLIENT_UNSUPPORTED || x->command.outcome == CLIENT_MALFORMED;
 }
 
+/* Encodes the command into x->command, where it waits while orders are read. Returns false after responding. */
+bool payment_keep(struct exchange *x, const struct command *c);
+
 /* Before format 6, a payment's order_version is ignored. payment_fit_version drops it if the cluster's format is known to be
  * older. payment_retry_without_version returns true if the cluster has just refused it, and then submits the payment again. */
 void payment_fit_version(const struct exchange *x, struct command *c);
@@ -37,6 +40,8 @@ bool payment_retry_without_version(struct exchange *x, const struct command *c,
 /* A sentence on why an AMOUNT_MISMATCH was rejected whatever its extras add up to; NULL: it was not. */
 const char *payment_explain_mismatch(const struct reply *r);
 
+/* payment_version.c: submits a payment with the order_version that counts for it. done sees every outcome of the command. */
+void payment_submit(struct exchange *x, struct command *c, exchange_reply_cb done);
 /* payment_report.c: money came, COMMAND_PAYMENT_REPORT. done is payment_applied, or calls it. */
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done);
 void payment_applied(struct exchange *x, const struct command *c, const struct reply *r);

@@ -160,9 +160,7 @@ static void found(struct exchange *x, const Holdfast__Response *r)
 
 void payment_find_order(struct exchange *x, struct command *c, struct str reference)
 {
-    x->command.size = command_encode(c, x->command.bytes, EXCHANGE_COMMAND_INLINE);
-    if (x->command.size == 0) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "", "The values contradict each other.");
+    if (!payment_keep(x, c)) {
         return;
     }
     CHECK(str_copy(x->refusal_memory, sizeof x->refusal_memory, reference));

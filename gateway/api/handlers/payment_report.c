@@ -34,7 +34,7 @@ static void submit_old(struct exchange *x, const struct command *report, exchang
     if (c.payment.order == 0) {
         refuse_unknown_order(x);
     } else {
-        upstream_submit_how(x, &c, UPSTREAM_ALL, done);
+        payment_submit(x, &c, done);
     }
 }
 
@@ -223,10 +223,9 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done)
 {
     c->payment.has_extras = c->payment.has_extras && !payment_format_is_before_5(x);
-    payment_fit_version(x, c);
     if (uv_now(x->gateway->http.loop) < x->gateway->reports_unsupported_ms) {
         submit_old(x, c, done);
     } else {
-        upstream_submit_how(x, c, UPSTREAM_ALL, done);
+        payment_submit(x, c, done);
     }
 }

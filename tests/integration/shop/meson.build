@@ -72,5 +72,8 @@ test('tutorial', find_program('python3'), args: [files('tutorial.py'), meson.pro
 test('shop-system', find_program('python3'), args: [files('shop_system.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
+test('replacement-payments', find_program('python3'), args: [files('replacement_payments.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 test('fair-rules', find_program('python3'), args: [files('fair_rules.py'), meson.project_build_root()],
   depends: [format_5, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

@@ -1,0 +1,114 @@
+#!/usr/bin/env python3
+"""Payments for a replacement from a checkout that reports version 1 for every new order, as was right in release 0.4.0.
+
+Usage: replacement_payments.py BUILD [NAME …]
+"""
+import itertools
+
+import harness
+from clients.demo_shop import audit, http, open_sale, report
+from demo_cluster import ctl, demo, rows
+
+VOUCHER = {"label": "Voucher", "amount": -200}
+DELIVERY = {"label": "Delivery", "amount": 490}
+EXPRESS = {"label": "Express", "amount": 990}
+NAMES = (f"n{number}" for number in itertools.count())
+
+
+def lines(quantity):
+    return [{"sku": "mug", "quantity": quantity}]
+
+
+def place(*extras, **more):
+    body = {"sale_id": "mugs", "user_id": next(NAMES), "lines": lines(2), "extras": extras, **more}
+    return http("POST", "/v1/orders", body, key=next(NAMES), status=201)["order_id"]
+
+
+def change(order, action, status, **body):
+    http("POST", f"/v1/orders/{order}/{action}", body, key=next(NAMES), status=status)
+    return http("GET", f"/v1/orders/{order}")["replaced_by"]
+
+
+def replace(order, quantity=1):
+    return change(order, "replace", 201, lines=lines(quantity))
+
+
+def cancel_one(order):
+    return change(order, "cancel", 200, lines=lines(1))
+
+
+def hand_over(order, quantity=1):
+    return change(order, "exchange", 201, user_id=next(NAMES), lines=lines(quantity))
+
+
+def set_extras(order, *extras):
+    http("PATCH", f"/v1/orders/{order}", {"extras": extras})
+    return order
+
+
+def pay(order, *extras, goods=1000, status=200):
+    """Also checks that a retry has the same result."""
+    body = {"payment_id": next(NAMES), "amount": goods + sum(extra["amount"] for extra in extras), "currency": "EUR",
+            "extras": extras, "order_version": 1}
+    http("POST", f"/v1/orders/{order}/pay", body, status=status)
+    return http("POST", f"/v1/orders/{order}/pay", body, status=status)
+
+
+def expect_outdated(order, *extras, goods=1000):
+    assert "changed since order_version" in pay(order, *extras, goods=goods, status=422)["detail"]
+
+
+def test_replacement_alone_outdates_no_checkout():
+    for succeed in replace, cancel_one, hand_over:
+        order = succeed(place(VOUCHER))
+        pay(order, DELIVERY)
+        paid = http("GET", f"/v1/orders/{order}")
+        assert (paid["status"], paid["extras"], paid["extras_version"]) == ("paid", [DELIVERY], 2), paid
+    pay(replace(replace(place(VOUCHER, EXPRESS), 3)), DELIVERY)
+    pay(hand_over(set_extras(place(), VOUCHER), 2), VOUCHER, DELIVERY, goods=2000)
+    guest = place(VOUCHER)
+    member = hand_over(hand_over(guest))
+    assert pay(guest, DELIVERY)["order_id"] == member
+
+    checkout = {"extras": [DELIVERY], "order_version": 1}
+    assert report("by-id", replace(place(VOUCHER)), "p-id", 1490, **checkout)["outcome"] == "paid"
+    replace(place(VOUCHER, reference="R1"))
+    assert report("by-reference", None, "p-reference", 1490, reference="R1", **checkout)["outcome"] == "paid"
+    audit()
+    assert rows("SELECT count(*) FROM holdfast.outbox WHERE type = 'payment.rejected'") == ["0"]
+
+
+def test_discount_does_not_come_back():
+    expect_outdated(replace(place(VOUCHER)), VOUCHER, DELIVERY)
+    expect_outdated(replace(set_extras(place(VOUCHER)), 2), VOUCHER, DELIVERY, goods=2000)
+    guest = place(VOUCHER)
+    hand_over(guest)
+    expect_outdated(guest, VOUCHER, DELIVERY)
+
+
+def test_change_by_the_shop_still_counts():
+    expect_outdated(set_extras(place(VOUCHER)), DELIVERY, goods=2000)
+    expect_outdated(set_extras(replace(place(VOUCHER), 2)), DELIVERY, goods=2000)
+    expect_outdated(set_extras(replace(place(VOUCHER)), DELIVERY), EXPRESS)
+    expect_outdated(replace(set_extras(place(), EXPRESS)), DELIVERY)
+    before, after = set_extras(place(VOUCHER)), place(VOUCHER)
+    hand_over(before)
+    set_extras(hand_over(after), DELIVERY)
+    for guest in before, after:
+        expect_outdated(guest, EXPRESS)
+
+
+def test_other_refusals_are_unchanged():
+    old = place(VOUCHER)
+    new = replace(old)
+    assert pay(old, DELIVERY, status=409)["replaced_by"] == new
+    assert pay("1ZZZZZZZZZZ00", DELIVERY, status=404)["payment_state"] == "to_return"
+    audit()
+
+
+if __name__ == "__main__":
+    with demo():
+        ctl("sku", "put", "mug")
+        ctl("sku", "adjust", "mug", "+100")
+        open_sale("mugs", "--offer", "mug=1000,max=3", "--units-per-user", "3")
+        harness.run_tests(globals())
