@@ -1,7 +1,7 @@
 /* Who returns the money of a refund: the staff, or the checkout service. If both do, the buyer is refunded twice.
  *
- * The list of webhooks says which of them is the service. It comes from PostgreSQL. Until it has been read once, and
- * while an upgrade leaves the question open, the advice covers both cases. */
+ * The list of webhooks says which of them is the service. Any other webhook may reach the service through a proxy, so the advice
+ * then covers both cases, as it does until the list has been read from PostgreSQL. */
 import { ask } from "./api.js"
 
 export const isCheckout = sink => sink.checkout_service === true
@@ -23,11 +23,11 @@ const BY_EITHER = {
     before: "Unless you use the checkout service, you must refund it through your payment platform.",
     after: sum => `Now refund ${sum} through your payment platform, unless you use the checkout service, which does that for you.`,
     late: "If a payment still arrives, it must be refunded.",
-    listed: "",
+    listed: "If you use the checkout service, it refunds its own payments.",
 }
 /* Refunding an order that was paid too late takes its payment off the list from which the service works. */
 const INSTEAD_OF_CHECKOUT = {
-    before: "The checkout service refunds a late payment by itself, but not after you record the refund here. Continue only if the buyer already has the money.",
+    before: "If the checkout service took this late payment, it refunds it by itself, but not after you record the refund here. Continue only if the buyer already has the money.",
     after: sum => `Check at your payment platform that ${sum} has gone back to the buyer.`,
 }
 
@@ -38,7 +38,7 @@ export async function readSinks() {
     if (items.some(isCheckout)) {
         advice = BY_CHECKOUT
     } else {
-        advice = items.every(sink => sink.checkout_service === false) ? BY_STAFF : BY_EITHER
+        advice = items.some(sink => sink.kind === "webhook") ? BY_EITHER : BY_STAFF
     }
     return items
 }

@@ -594,6 +594,15 @@ def test_unknown_who_refunds(driver):
         driver.get_log("browser")  # It has the responses with status 503.
 
 
+def test_checkout_service_behind_a_proxy(driver):
+    sink = {"name": "checkout", "kind": "webhook", "state": "away", "checkout_service": False}
+    with dashboard(driver, *SEVENTEEN, role="finance", sees=".verdict.warn", sinks=[sink]) as gateway:
+        gateway.orders = [order(1, "paid")]
+        find(driver, "ann.berg")
+        press_with_keys(driver, "Refund…", "Continue")
+        eventually(driver, lambda: "Unless you use the checkout service" in text_of(driver, ".ask p"), "only one case is named")
+
+
 def test_roles(driver):
     """Nobody sees a button that would be refused, and what a role may not read is never asked for: refusals are logged."""
     waits = [order(1, "pending_payment"), order(2, "paid")]

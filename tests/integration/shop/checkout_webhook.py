@@ -40,8 +40,11 @@ def main():
             (sink,) = cluster.stage.expect(200, "GET", "/v1/sinks", who="backend", listener="admin").json["items"]
             assert sink.get("checkout_service") is is_service, sink
             said = cluster.ctl("order", "refund", order, "--amount", "1").stderr
-            assert ("do not refund it yourself" in said) == bool(is_service), said
+            assert "do not refund it yourself" in said, said
+            assert ("the checkout service refunds" in said) == bool(is_service), said
+            assert ("cannot tell who refunds" in said) != bool(is_service), said
 
+        assert "checkout service" not in cluster.ctl("order", "refund", order, "--amount", "1").stderr
         for name, path, is_service, warns in WEBHOOKS:
             said = cluster.ctl("webhook", "add", name, ORIGIN + path, *database).stderr
             assert ("the checkout service" in said) == warns, (name, path, said)
@@ -53,7 +56,9 @@ def main():
         expect(None)
         cluster.ctl("migrate", "up", *database)
         expect(True)
-        assert server.sql("SELECT sink FROM public.shops_own", url) == "checkout"
+        cluster.ctl("webhook", "add", "points", ORIGIN + "/points", *database)
+        assert "the checkout service refunds" in cluster.ctl("order", "refund", order, "--amount", "1").stderr
+        assert server.sql("SELECT min(sink) FROM public.shops_own", url) == "checkout"
     print("ok")
 
 

@@ -25,10 +25,12 @@ enum refunder sinks_find_refunder(struct ctl *ctl)
         return REFUNDER_UNKNOWN;
     }
     enum refunder refunder = REFUNDER_STAFF;
-    for (size_t i = 0; i < response->sinks->n_items; i++) {
-        enum sink_receiver receiver = sink_receiver_of(response->sinks->items[i]);
-        if (receiver != SINK_RECEIVER_OTHER) {
-            refunder = receiver == SINK_RECEIVER_CHECKOUT ? REFUNDER_CHECKOUT : REFUNDER_UNKNOWN;
+    for (size_t i = 0; i < response->sinks->n_items && refunder != REFUNDER_CHECKOUT; i++) {
+        const Holdfast__Sink *s = response->sinks->items[i];
+        if (sink_receiver_of(s) == SINK_RECEIVER_CHECKOUT) {
+            refunder = REFUNDER_CHECKOUT;
+        } else if (strcmp(s->kind, "webhook") == 0) {
+            refunder = REFUNDER_UNKNOWN;
         }
     }
     ctl_free(response);

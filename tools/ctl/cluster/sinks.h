@@ -9,9 +9,9 @@
 
 /* Who returns the money of a recorded refund. */
 enum refunder {
-    REFUNDER_STAFF,
-    REFUNDER_CHECKOUT,
-    REFUNDER_UNKNOWN,
+    REFUNDER_STAFF,    /* there is no webhook */
+    REFUNDER_CHECKOUT, /* its webhook is recognized */
+    REFUNDER_UNKNOWN,  /* the list is unavailable, or a webhook may reach the service by a proxy */
 };
 
 enum refunder sinks_find_refunder(struct ctl *ctl);

@@ -158,12 +158,11 @@ static int origin_size(const char *url)
     return (int)(is_webhook(url) ? (size_t)(host - url) + strcspn(host, "/?#") : strlen(url));
 }
 
-/* With the wrong name, staff would refund buyers twice. */
 static void warn_of_checkout_name(const char *name, const char *url)
 {
     if (sink_has_checkout_path(url) && !sink_is_checkout(name, url)) {
         ctl_say("warning: if this is the checkout service, remove it and add it under the name "
-                "'%s', or staff are told to make refunds that the service also makes",
+                "'%s', or holdfast cannot tell staff that the service makes their refunds",
                 SINK_CHECKOUT_NAME);
     }
 }

@@ -25,11 +25,17 @@ static json_t *record_of_reply(const struct reply *r)
     return ctl_json_alias(json_pack("{s:o}", "id", ctl_json_order(r->order)), "order_id", "id");
 }
 
-static void say_checkout_refunds(const char *money)
+static void say_checkout_refunds(enum refunder refunder, const char *money)
 {
-    ctl_say("the checkout service refunds %s at Stripe: do not refund it yourself, unless the "
-            "order was paid too late or outside the service",
-            money);
+    if (refunder == REFUNDER_CHECKOUT) {
+        ctl_say("the checkout service refunds %s at Stripe: do not refund it yourself, unless the "
+                "order was paid too late or outside the service",
+                money);
+    } else if (refunder == REFUNDER_UNKNOWN) {
+        ctl_say("cannot tell who refunds %s: if the order was paid in time through the checkout "
+                "service, do not refund it yourself; otherwise use your payment platform",
+                money);
+    }
 }
 
 /* The checkout service does not execute a refund whose reason begins with the word "manual". */
@@ -56,11 +62,10 @@ static void print_refund(struct ctl *ctl, const struct reply *r)
                     "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
                     "refunded_amount:money=TOTAL REFUNDED",
                     record, r);
-    if (r->amount > 0 && !is_manual(ctl_text(ctl, "reason")) &&
-        sinks_find_refunder(ctl) == REFUNDER_CHECKOUT) {
+    if (r->amount > 0 && !is_manual(ctl_text(ctl, "reason"))) {
         char money[MONEY_TEXT_SIZE], currency[CURRENCY_SIZE + 1] = "";
         memcpy(currency, r->currency, CURRENCY_SIZE);
-        say_checkout_refunds(money_format(r->amount, currency, money));
+        say_checkout_refunds(sinks_find_refunder(ctl), money_format(r->amount, currency, money));
     }
 }
 
@@ -233,7 +238,7 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
         ctl_say("if the difference is delivery, tax or a discount, give it with --extra");
     }
     if (same_currency && p->amount - p->refunded_amount >= o->amount) {
-        if (sinks_find_refunder(ctl) == REFUNDER_CHECKOUT) {
+        if (sinks_find_refunder(ctl) != REFUNDER_STAFF) {
             ctl_say("if the checkout service took this payment, it refunds all of it: check at "
                     "Stripe before you continue");
         }
@@ -379,7 +384,7 @@ static void say_who_refunds_difference(struct ctl *ctl, const char *money, bool 
 {
     enum refunder refunder = sinks_find_refunder(ctl);
     if (refunder == REFUNDER_CHECKOUT) {
-        say_checkout_refunds(money);
+        say_checkout_refunds(refunder, money);
         return;
     }
     ctl_say("the new units cost less: refund %s to the buyer through your payment platform%s%s",
