@@ -1,7 +1,8 @@
 // The members' list of a drop, and the sign-in and the uploads of staff, which it relies on.
 import assert from "node:assert/strict"
-import { readFileSync } from "node:fs"
+import { readFile } from "node:fs/promises"
 import { after, describe, test } from "node:test"
+import { setTimeout as sleep } from "node:timers/promises"
 import { gzipSync } from "node:zlib"
 import { zipSync } from "fflate"
 import pg from "pg"
@@ -72,19 +73,48 @@ test("bad rows are named", async () => {
     await assert.rejects(read(zipSync({ "subscribed.csv": Buffer.from("a@m.example") })), /Unpack it/)
 })
 
-test("a tracking list that is slow to read shows its progress, and then its report with the ignored columns", async () => {
-    const body = new FormData(), { pid } = shop.service
+async function postTrackingList(file: string | Buffer): Promise<Response> {
+    const body = new FormData()
     body.set("token", await warehouse.token())
-    body.set("list", new Blob([gzipSync("order,tracking,<Bote>,kg\n1ZZZZZZZZZZ00,AB05,DHL,2")]))
-    const post = () => fetch(`${shop.url}/staff/tracking`, { method: "POST", body, headers: warehouse.headers, redirect: "manual" })
+    body.set("list", new Blob([file]))
+    return fetch(`${shop.url}/staff/tracking`, { method: "POST", body, headers: warehouse.headers, redirect: "manual" })
+}
+
+test("a tracking list that is refused promptly gets its status in the response, and in its report", async () => {
+    const response = await until("a reader that takes less than ten seconds", async () => {
+        const posted = await postTrackingList("a,b\n1,2")
+        return posted.status !== 303 && posted
+    })
+    for (const page of [response, await shop.fetch(response.headers.get("location")!, undefined, warehouse.headers)]) {
+        assert.equal(page.status, 400)
+        assert.match(await page.text(), /No order was changed. The file needs a row with the headings/)
+    }
+})
+
+/** Waits until the service's child runs its own program, because stopping it earlier would block the service too. */
+async function findReader(response: Promise<Response>): Promise<number | undefined> {
+    const { pid } = shop.service
+    while (!await Promise.race([response, sleep(5)])) {
+        const child = parseInt(await readFile(`/proc/${pid}/task/${pid}/children`, "utf8"))
+        if ((await readFile(`/proc/${child}/cmdline`, "utf8").catch(() => "")).includes("list-process")) return child
+    }
+    return undefined
+}
+
+test("a tracking list that is slow to read shows its progress, and then its report with the ignored columns", async () => {
     const report = await until("a reader to be stopped", async () => {
-        const location = await locationOf(await post())
-        await shop.health() // The service responds only once the reader has started. Stopping it earlier would block both.
-        const reader = parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"))
+        const response = postTrackingList(gzipSync("order,tracking,<Bote>,kg\n1ZZZZZZZZZZ00,AB05,DHL,2"))
+        const reader = await findReader(response)
+        if (!reader) return false
         const signal = (name: string) => Promise.resolve().then(() => process.kill(reader, name)).catch(() => false)
         await signal("SIGSTOP")
-        const page = await shop.fetch(location, undefined, warehouse.headers).finally(() => signal("SIGCONT"))
-        return (await page.text()).includes("The list is being read") && location
+        try {
+            const location = await locationOf(await response)
+            const page = await shop.fetch(location, undefined, warehouse.headers)
+            return (await page.text()).includes("The list is being read") && location
+        } finally {
+            await signal("SIGCONT")
+        }
     })
     assert.match((await warehouse.open(report.slice(shop.url.length))).text, /Ignored columns: <Bote>, kg\..*no such order/)
     assert.match((await warehouse.upload(gzipSync("x".repeat(5 << 20)))).text, /No order was changed.*larger than 4 MB/)

@@ -103,6 +103,7 @@ ${refusedRows(items, list.badRows, `All other rows were used. Correct these, and
 
 export async function changeMembersList(visit: Visit, sale: Sale): Promise<void> {
     await requireFreshSignIn(visit)
-    const id = submissionId(visit)
-    startInBackground(visit, `${pagePath(sale)}?report=${id}`, "The list was not changed.", () => applyForm(visit, sale))
+    const path = `${pagePath(sale)}?report=${submissionId(visit)}`
+    startInBackground(visit, path, "The list was not changed.", () => applyForm(visit, sale))
+    visit.response.redirect(303, visit.service.config.url + path)
 }

@@ -12,6 +12,8 @@ const RUNNING_MAX = 4
 const REPORT_KEEP_MS = 12 * 3600_000
 /** A short list is finished by the time its report is shown. */
 const REPORT_WAIT_MS = 3000
+/** Half of the time that the gateway waits for a response. */
+const REFUSAL_WAIT_MS = 10_000
 export const UPLOAD_AGAIN = "Upload the same file again. Nothing is done twice."
 
 export interface Report {
@@ -35,10 +37,10 @@ function failure(message: string, status: number): Report {
 }
 
 /**
- * Starts `work` and redirects to its report at `path`. Work with the same path is repeated only if it has failed. `unchanged`
+ * Starts `work`, whose report will be at `path`. Work with the same path is repeated only if it has failed. `unchanged`
  * is the sentence before the message of a refusal.
  */
-export function startInBackground({ service, response, form }: Visit, path: string, unchanged: string,
+export function startInBackground({ service, form }: Visit, path: string, unchanged: string,
                                   work: (task: Task) => Promise<Html>): void {
     const task: Task = {}
     const run = async (): Promise<Report> => {
@@ -62,7 +64,13 @@ export function startInBackground({ service, response, form }: Visit, path: stri
         })
         running.set(path, task)
     }
-    response.redirect(303, service.config.url + path)
+}
+
+/** Returns the report of work that fails promptly, and before `accepted` resolves. */
+export async function promptFailureAt(path: string, accepted: Promise<void>): Promise<Report | undefined> {
+    await Promise.race([running.get(path)?.finished, accepted, sleep(REFUSAL_WAIT_MS, undefined, { ref: false })])
+    const report = reports.get(path)
+    return report?.status === 200 ? undefined : report
 }
 
 export async function reportAt({ response }: Visit, path: string): Promise<Report> {

@@ -1,7 +1,7 @@
 /** The form and the report of an uploaded tracking list. */
 import { randomUUID } from "node:crypto"
 import { html, type Html } from "../web/html.js"
-import { countsTable, refusedRows, reportAt, startInBackground, UPLOAD_AGAIN } from "./background.js"
+import { countsTable, promptFailureAt, refusedRows, reportAt, startInBackground, UPLOAD_AGAIN, type Report } from "./background.js"
 import { PROBLEMS_SHOWN_MAX } from "./input.js"
 import { orderLink, postForm, section, sendStaffPage, type Visit } from "./layout.js"
 import { listInput } from "./list-input.js"
@@ -22,11 +22,16 @@ function countsOf({ shipped, unchanged, untracked, remaining, problems }: Upload
     })
 }
 
-export function startUpload(visit: Visit): void {
-    startInBackground(visit, `/staff/tracking/${randomUUID()}`, "No order was changed.", async task => {
+function sendReport(visit: Visit, { status, body }: Report): void {
+    sendStaffPage(visit, "Tracking list", html`${body}${status !== 202 && uploadSection(visit)}`, status)
+}
+
+function startShipping(visit: Visit, path: string, onRead: () => void): void {
+    startInBackground(visit, path, "No order was changed.", async task => {
         const { entries, problems, untracked, ignoredColumns } = await readInChild("tracking", visit.upload ?? Buffer.alloc(0))
         const report = { shipped: 0, unchanged: 0, untracked, remaining: entries.length, problems }
         task.progress = () => countsOf(report)
+        onRead()
         await shipList(visit.service, visit.staff, entries, report)
         const items = problems.sort((a, b) => a.row - b.row).slice(0, PROBLEMS_SHOWN_MAX).map(({ row, order, message }) =>
             html`<li><b>Row ${String(row)}</b>${order && html`, ${orderLink(visit, order)}`}: ${message}</li>`)
@@ -36,7 +41,16 @@ ${refusedRows(items, problems.length, "Hold these parcels back. You can upload t
     })
 }
 
+/** Some scripts check the status and others open the report, so a refusal has a Location too. */
+export async function startUpload(visit: Visit): Promise<void> {
+    const path = `/staff/tracking/${randomUUID()}`, url = visit.service.config.url + path
+    const read = new Promise<void>(resolve => startShipping(visit, path, resolve))
+    const failure = await promptFailureAt(path, read)
+    if (!failure) return visit.response.redirect(303, url)
+    visit.response.location(url)
+    sendReport(visit, failure)
+}
+
 export async function sendUploadReport(visit: Visit, id: string): Promise<void> {
-    const { status, body } = await reportAt(visit, `/staff/tracking/${id}`)
-    sendStaffPage(visit, "Tracking list", html`${body}${status !== 202 && uploadSection(visit)}`, status)
+    sendReport(visit, await reportAt(visit, `/staff/tracking/${id}`))
 }
