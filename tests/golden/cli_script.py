@@ -46,7 +46,7 @@ VARYING = {
     "sale draw": "3",
     **dict.fromkeys(("eligibility grant", "eligibility revoke", "denylist add", "denylist remove"), "5"),
     **dict.fromkeys(("line leave", "credential revoke"), "4"),
-    **dict.fromkeys(("line enter", "line show", "line list"), "entry_id 9"),
+    **dict.fromkeys(("line enter", "line show", "line list"), "entry_id rank 9"),
     **dict.fromkeys(("order place", "order replace", "order extend", "order set", "order cancel", "order pay", "order refund",
                      "order exchange"), "6"),
     "payment refunded": "5",
@@ -450,4 +450,5 @@ SCRIPTS = {
     "feda2b08": FEDA2B08,
     "3e526ac3": FEDA2B08 + ADDED_IN_3E526AC3,
     "230a38fc": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,
+    "ebd44226": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,  # It added no command and no option.
 }

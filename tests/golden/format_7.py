@@ -14,7 +14,7 @@ from time_jump import DAY_MS, HOUR_MS, TimeJump
 PAST_MS = 3 * DAY_MS
 PAST_EVENTS_MAX = 128
 ARCHIVED = "archived"  # the reference of the orders that only PostgreSQL has in the end
-SKUS = ("poster", "mug", "cup", "sticker", "stall", "lamp", "shade")
+SKUS = ("mug", "cup", "sticker", "stall", "lamp", "shade")
 SALES = ("cuts", "versions", "gifts", "halted", "ended", "withdrawn", "coming")
 EXCHANGES_END = "2099-01-01T00:00:00Z"
 
@@ -91,6 +91,11 @@ def write_past(cluster: Cluster, url: str, time: TimeJump) -> None:
     cluster.wait("all other users have left memory", lambda: "\nholdfast_users 1\n" in cluster.node(1).metrics_text())
 
 
+def has_past(cluster: Cluster) -> bool:
+    """The clusters of the upgrade tests begin today, without write_past."""
+    return any(sale["id"] == "past-draw" for sale in cluster.ctl_json("sale", "list"))
+
+
 def write_recalls(shop: Shop) -> None:
     """Late payments recall their orders and their users' totals. One user has already bought all that the sale allows."""
     for user, outcome in (("greedy", "refund_due"), ("honest", "paid")):
@@ -162,8 +167,10 @@ def write_leftovers(shop: Shop) -> None:
 
 
 def views(cluster: Cluster, part: int) -> dict[str, dict]:
-    paths = [f"/v1/skus/{sku}{part}" for sku in SKUS] + [f"/v1/sales/{sale}{part}" for sale in (*SALES, "past")]
-    paths += [f"/v1/sales/halted{part}/entries", "/v1/sales/past-draw/draw"]
+    paths = [f"/v1/skus/{sku}{part}" for sku in SKUS] + [f"/v1/sales/{sale}{part}" for sale in SALES]
+    paths.append(f"/v1/sales/halted{part}/entries")
+    if has_past(cluster):
+        paths += [f"/v1/sales/past{part}", f"/v1/skus/poster{part}", "/v1/sales/past-draw/draw"]
     return read_views(cluster, part, paths, SALES)
 
 
@@ -171,7 +178,8 @@ def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: i
     shop = Shop(cluster, part, post, data_format)
     for sku in ("mug", "cup", "sticker"):
         stock(shop, sku, 100)
-    write_recalls(shop)
+    if has_past(cluster):
+        write_recalls(shop)
     write_money(shop)
     write_gifts(shop)
     write_paused_hold(shop)

@@ -16,7 +16,8 @@ endforeach
 lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c', 'stories_format_3.c',
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
-data_formats = ['1', '2', '3', '4', '5', '6', '7']
+data_formats = ['1', '2', '3', '4', '5', '6', '7', '8']
+released_format = '7' # that of new clusters
 foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
@@ -26,7 +27,7 @@ test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
-previous_release = meson.current_source_dir() / 'format6-230a38fc'
+previous_release = meson.current_source_dir() / 'format7-27251c4d'
 foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', previous_release]}
   test(name, find_program('python3'), args: [files('check.py'), meson.project_build_root(), part[1]],
     suite: part[0], priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
@@ -37,7 +38,7 @@ test('golden-database', find_program('python3'), args: [files('database.py'), me
 foreach data_format : data_formats
   test('golden-programs-format' + data_format, find_program('python3'),
     args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
-    suite: data_format == data_formats[-1] ? 'main' : 'upgrade', priority: 1, timeout: 180,
+    suite: data_format == released_format ? 'main' : 'upgrade', priority: 1, timeout: 180,
     depends: [first_format, holdfast_gateway, holdfastctl])
 endforeach
 # What holdfastctl of each release in cli_script.py printed for programs.

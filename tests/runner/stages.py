@@ -70,9 +70,9 @@ FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
 ARM64 = Build("build-arm64", "gcc", ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
               linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
-GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 8)))
+GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 9)))
 
-EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc")
+EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc", "ebd44226")
 PACKAGES = ("integrations/client", "integrations/checkout")
 WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 

@@ -24,7 +24,7 @@ await shop.service.start()
 await shop.service.kill()
 const newSchema = await dumpSchema()
 
-for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12], ["0.5.0", 18]] as const) {
+for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12], ["ebd44226", 18]] as const) {
     test(`the database of release ${release} is migrated with all its data, and its buyers keep their IDs`, async () => {
         await shop.query("DROP SCHEMA IF EXISTS checkout CASCADE")
         await shop.query(readFileSync(new URL(`../../test/database-${release}.sql`, import.meta.url), "utf8"))

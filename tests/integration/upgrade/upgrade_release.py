@@ -23,8 +23,9 @@ import format_3
 import format_4
 import format_5
 import format_6
+import format_7
 
-BROUGHT = {2: format_2, 3: format_3, 4: format_4, 5: format_5, 6: format_6}
+BROUGHT = {2: format_2, 3: format_3, 4: format_4, 5: format_5, 6: format_6, 7: format_7}
 OLD_PART = 1  # ends the names of what the old release has written alone
 
 
@@ -93,10 +94,11 @@ def expect_hold_to_continue(shop: Orders) -> None:
     assert states(shop, pairs, "pair", "single") == ["ordered", "waiting"]
 
 
-def expect_past_sale_to_work(shop: Orders) -> None:
-    """A buyer swaps for a unit that arrived before the raise. Orders that left memory before it count against the limit."""
+def expect_past_sale_to_work(shop: Orders, data_format: int) -> None:
+    """A buyer can swap for a unit that arrived before format 7. Orders that left memory before the raise count against the limit."""
     token = {"Authorization": "Bearer " + shop.stage.user_token("swapper")}
-    shop.stage.expect(201, "POST", f"/v1/orders/{shop.ids['swapper']}/exchange", LARGE, key="swap", headers=token)
+    swap = shop.stage.call("POST", f"/v1/orders/{shop.ids['swapper']}/exchange", LARGE, key="swap", headers=token)
+    assert swap.status == 201 if data_format < 7 else swap.code == "SOLD_OUT", swap.body
     refused = shop.admin("POST", f"/v1/orders/{shop.ids['later-giver']}/exchange", {"user_id": "later-taker"})
     assert refused.code == "ORDER_LIMIT_REACHED", refused.body
     shop.exchange("later-giver", {"user_id": "friend"})
@@ -152,7 +154,8 @@ def main() -> None:
         c.shop("S", "A", units=10000000)
         with Load(c, "S", "A", threads=2, pause_s=0.02) as load:
             upgrade_and_roll_back(shop, load, old, new, data_format)
-            shop.exchange("giver", {"user_id": "taker"})  # Until the raise, an order that has left memory does not count.
+            if data_format < 7:
+                shop.exchange("giver", {"user_id": "taker"})  # Until the raise, an order that has left memory does not count.
             if data_format == 5:
                 expect_format_5(shop)
             before = read_views(shop, data_format)
@@ -162,7 +165,7 @@ def main() -> None:
                 expect_end_of_format_5(shop, after)
             assert after == before, [(view, after[path]) for path, view in before.items() if view != after[path]]
             expect_hold_to_continue(shop)
-            expect_past_sale_to_work(shop)
+            expect_past_sale_to_work(shop, data_format)
         load.check()
         c.check_digests()
         shop.audit()
