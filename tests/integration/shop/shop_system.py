@@ -271,12 +271,18 @@ def test_improbable_ids_are_granted_with_a_warning(shop):
                        ("Kunde\nann\nbob\n", "heading, name it with --column: line 1 (Kunde)"),
                        ("Address1\na@example.com\nb@example.com\n", "heading, name it with --column: line 1 (Address1)"),
                        ("email\nAnn <a@example.com>\n", "of this list: line 2"),
-                       ("id\n1\n2\nTotal\n", "of this list: line 4 (Total)"),
+                       ("id\n1\n2\nEnd\n", "of this list: line 4 (End)"),
+                       ("id\n1\n2\nTotal\n", "totals, but are read as users: line 4 (Total)"),
+                       ("id\nK-1\nK-2\nSumme: 2\n", "totals, but are read as users: line 4 (Summe: 2)"),
+                       ("id\n1001\n1002\n2003\n", "totals, but are read as users: line 4 (2003)"),
+                       *((f"id\n1{mark}001\n1{mark}002\n", "changed these ids: line 2") for mark in "\u00a0\u202f\u2009\u2019"),
                        ("id\n" + "".join(f"{i}.0\n" for i in range(13)), "line 11 (9.0) and 3 more")):
         grant_file(shop, "doubts", text)
         assert said in shop.said and shop.said.count("warning") == 1, (text, shop.said)
     assert {"Bob@Example.com", "1001.0", "NULL", "Kunde"} <= shop.eligible("doubts")
-    for text in ("1001\n1002\n", "K-1\nK-2\n", "user\nann\nbob7\n", "user\nann\nbob7\ncat8\n",
+    grant_file(shop, "doubts", "Name;No\nAnn;1001\nBob;1002\nTotal;2\n", "--column", "No")
+    assert "totals, but are read as users: line 4 (2)" in shop.said, shop.said
+    for text in ("1001\n1002\n", "1\n2\n3\n", "K-1\nK-2\n", "user\nann\nbob7\n", "user\nann\nbob7\ncat8\n",
                  f"a@example.com\n{'b' * 70}@example.com\n"):
         grant_file(shop, "doubts", text)
         assert shop.said == "", (text, shop.said)

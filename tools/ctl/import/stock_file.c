@@ -314,8 +314,7 @@ static bool is_total(struct str sku)
     return false;
 }
 
-/* "Summe Berlin", "Mugs Total": the first or the last word is one for a sum. */
-static bool is_subtotal(struct str sku)
+bool stock_file_is_subtotal(struct str sku)
 {
     uint32_t first_end = 0, last = sku.len;
     while (first_end < sku.len && sku.ptr[first_end] != ' ') {
@@ -411,7 +410,7 @@ static void add_row(struct reading *r, const struct count_row *counted)
     /* Export writes no sums: in its rows, "Total" is the name of a product. */
     bool exported = stock_export_id_read(sheet_trim(cell_of(r, COLUMN_EXPORT))) != 0;
     row->like_total = !exported && is_total(row->sku);
-    row->like_subtotal = !exported && is_subtotal(row->sku);
+    row->like_subtotal = !exported && stock_file_is_subtotal(row->sku);
     row->like_date = sheet_date_is_written(sku); /* not if an apostrophe protected it */
     if (f->counts) {
         r->counted[f->count - 1] = *counted;

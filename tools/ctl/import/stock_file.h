@@ -101,6 +101,9 @@ void stock_row_fault(struct stock_file *f, struct stock_row *row, const char *fo
 void stock_row_refuse_repeated(struct stock_file *f, struct stock_row *first,
                                struct stock_row *row);
 
+/* "Summe Berlin", "Mugs Total": the first or the last word is one for a sum. */
+bool stock_file_is_subtotal(struct str sku);
+
 /* Appends a text of the file to a message, with its line breaks as \n. */
 void stock_file_append_line(struct text *out, struct str text);
 

@@ -11,6 +11,7 @@
 #include "proto/record/new_id.h"
 #include "proto/record/user_id.h"
 #include "tools/ctl/import/stock_columns.h"
+#include "tools/ctl/import/stock_file.h"
 #include "tools/sheet/sheet.h"
 #include "tools/sheet/sheet_date.h"
 #include "tools/sheet/sheet_garbled.h"
@@ -29,6 +30,7 @@ enum doubt {
     DOUBT_CHANGED,
     DOUBT_CAPITALS,
     DOUBT_SHAPE,
+    DOUBT_TOTAL,
     DOUBTS
 };
 
@@ -39,6 +41,7 @@ static const char *const doubt_texts[DOUBTS] = {
     [DOUBT_CHANGED] = "an export or a spreadsheet seems to have changed these ids",
     [DOUBT_CAPITALS] = "user ids are case-sensitive, and these addresses have capital letters",
     [DOUBT_SHAPE] = "these do not look like user ids of this list",
+    [DOUBT_TOTAL] = "these rows look like totals, but are read as users",
 };
 
 struct reader {
@@ -165,6 +168,42 @@ static enum shape shape_of(const char *id)
     return strpbrk(id, DIGITS) != NULL && strchr(id, ' ') == NULL ? SHAPE_CODE : SHAPE_TEXT;
 }
 
+/* Number formats group digits with these, and nobody can tell them from a space. */
+static bool has_special_space(const char *id)
+{
+    static const char *const spaces[] = {"\u00A0", "\u2007", "\u2009", "\u202F"};
+    for (size_t i = 0; i < ARRAY_COUNT(spaces); i++) {
+        if (strstr(id, spaces[i]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The word for a total is in the id's own cell, or in any cell beside a number. */
+static bool has_total_label(const struct sheet_row *row, const char *id)
+{
+    bool found = stock_file_is_subtotal(str_from(id));
+    bool is_number = shape_of(id) == SHAPE_NUMBER;
+    for (uint32_t i = 0; is_number && !found && i < row->count; i++) {
+        found = stock_file_is_subtotal(sheet_trim(row->cells[i].text));
+    }
+    return found;
+}
+
+/* A total without a label. The list 1, 2, 3 has none. */
+static bool ends_with_sum(const struct user_file *f)
+{
+    uint64_t sum = 0, last = 0;
+    for (size_t i = 0; i < f->count; i++) {
+        if (__builtin_add_overflow(sum, last, &sum) ||
+            !str_to_u64(str_from(f->users[i].id), &last)) {
+            return false;
+        }
+    }
+    return f->count > 2 && last == sum && last > f->count;
+}
+
 /* usual: the shape of most users in the file. Returns DOUBTS if there is none. */
 static enum doubt find_doubt(const char *id, enum shape usual)
 {
@@ -180,7 +219,8 @@ static enum doubt find_doubt(const char *id, enum shape usual)
     bool is_garbled = sheet_garbled(str_from(id), &repaired);
     text_close(&repaired);
     if (is_garbled || id[0] == '\'' || sheet_date_is_written(str_from(id)) ||
-        (shape != SHAPE_NUMBER && id[strspn(id, DIGITS ".,' ")] == '\0')) {
+        has_special_space(id) ||
+        (shape != SHAPE_NUMBER && id[strspn(id, DIGITS ".,' \u2019")] == '\0')) {
         return DOUBT_CHANGED;
     }
     if (shape == SHAPE_ADDRESS && strpbrk(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL) {
@@ -203,6 +243,9 @@ static void write_warnings(struct reader *r)
         const struct user_line *user = &f->users[i];
         enum shape shape = shape_of(user->id);
         enum doubt doubt = find_doubt(user->id, usual);
+        if (user->has_total_label || (i == f->count - 1 && ends_with_sum(f))) {
+            doubt = DOUBT_TOTAL;
+        }
         if (i == 0 && !r->has_heading &&
             (shape == SHAPE_TEXT || (shape == SHAPE_CODE && doubt == DOUBT_SHAPE))) {
             doubt = DOUBT_HEADING;
@@ -271,6 +314,7 @@ static void read_cell(struct reader *r, const struct sheet_row *row, uint32_t co
         if (wrong != NULL) {
             add_fault(r->file, row->line, wrong);
         } else {
+            user.has_total_label = has_total_label(row, user.id);
             add_user(r, &user);
         }
     }

@@ -15,6 +15,7 @@
 struct user_line {
     uint32_t line;
     char id[ID_SIZE_MAX + 1];
+    bool has_total_label; /* its row has a word such as "Total" */
 };
 
 struct user_file {
