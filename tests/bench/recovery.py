@@ -186,8 +186,7 @@ def main() -> None:
     parser.add_argument("--orders", type=int, default=1_000_000)
     options = parser.parse_args()
     skips.require_postgres()
-    if not own_network.enter():
-        skips.skip_all("a network namespace needs root")
+    own_network.enter_or_skip()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     sizes = options.orders // SIZE_RATIO, options.orders
     small, large = (measure(options.build, size) for size in sizes)

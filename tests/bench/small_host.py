@@ -20,26 +20,16 @@ import time
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "tests/support"))
+import own_network  # noqa: E402
 import private_pg  # noqa: E402
 import skips  # noqa: E402
 from memory_group import MemoryGroup  # noqa: E402
 
 MIB = 1 << 20
-ENTERED = "SMALL_HOST_NAMESPACE"
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "PG"))}
 # Debian's defaults, where private_pg.py has others.
 POSTGRES = ("shared_buffers=128MB", "max_connections=100", "fsync=on", "listen_addresses=127.0.0.1")
 POSTGRES_URL = "postgresql://postgres@127.0.0.1/postgres"
-
-
-def enter_network():
-    if os.geteuid() != 0:
-        skips.skip_all("control groups and namespaces need root")
-    if ENTERED not in os.environ:
-        if subprocess.run(["unshare", "--net", "true"], check=False).returncode != 0:
-            skips.skip_all("no network namespace can be made")
-        os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, ENTERED: "1"})
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
 def run(words, **environment):
@@ -163,7 +153,7 @@ def main():
     parser.add_argument("--connections", type=int, default=2000)
     options = parser.parse_args()
     skips.require_postgres()
-    enter_network()
+    own_network.enter_or_skip()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     with tempfile.TemporaryDirectory(dir="/var/tmp") as name:
         folder = pathlib.Path(name)

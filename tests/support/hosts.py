@@ -27,6 +27,7 @@ import typing
 import uuid
 
 from own_mounts import unshare_mounts
+from privileges import NO_NAMESPACES, can_make_namespaces
 
 HERE = pathlib.Path(__file__).resolve().parent
 ENTERED = "HOLDFAST_TEST_NAMESPACES"  # set in the namespaces, to the temporary folder
@@ -98,9 +99,9 @@ def enter(prepare: typing.Callable[[pathlib.Path], object] = lambda folder: None
 
 
 def enter_or_skip() -> pathlib.Path:
-    """As enter, but a user other than root skips the test."""
-    if os.geteuid() != 0:
-        print("SKIPPED: namespaces need root")
+    """As enter, but skips the test if namespaces are not permitted."""
+    if ENTERED not in os.environ and not can_make_namespaces():
+        print(f"SKIPPED: {NO_NAMESPACES}")
         sys.exit(77)
     return enter()
 
@@ -108,8 +109,8 @@ def enter_or_skip() -> pathlib.Path:
 def skip_unless_bootable() -> None:
     """Ends the test as skipped if this machine cannot boot a Host."""
     programs = ("unshare", "nsenter", "ip", "setpriv", "pgrep", "/lib/systemd/systemd")
-    if os.geteuid() != 0 or not all(map(shutil.which, programs)) or not control_group(HERE):
-        print(f"SKIPPED: hosts need root, a writable cgroup v2 and {', '.join(programs)}")
+    if not all(map(shutil.which, programs)) or not control_group(HERE) or not can_make_namespaces():
+        print(f"SKIPPED: hosts need root with CAP_SYS_ADMIN and CAP_NET_ADMIN, a writable cgroup v2 and {', '.join(programs)}")
         sys.exit(77)
 
 

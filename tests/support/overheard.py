@@ -4,16 +4,17 @@ import socket
 import time
 
 import own_network
+from privileges import CAP_NET_RAW, NO_NETWORK, has_capability
 from skips import skip_part
 
 ETH_P_ALL = 3
 
 
 def enter_network():
-    """If root runs this script, starts it again in a network namespace of its own. Returns whether it is in one."""
-    entered = own_network.enter()
+    """If this script may capture packets, starts it again in a network namespace of its own. Returns whether it is in one."""
+    entered = has_capability(CAP_NET_RAW) and own_network.enter()
     if not entered:
-        skip_part("the capture of network traffic", "a network namespace needs root")
+        skip_part("the capture of network traffic", f"it needs CAP_NET_RAW, and {NO_NETWORK}")
     return entered
 
 

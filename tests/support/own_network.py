@@ -3,14 +3,22 @@ import os
 import subprocess
 import sys
 
+from privileges import NO_NETWORK, can_make_network
+from skips import skip_all
+
 ENTERED = "HOLDFAST_TEST_OWN_NETWORK"
 
 
 def enter() -> bool:
-    """Starts this script again in the namespace, and returns True there. Without root, it returns False."""
+    """Starts this script again in the namespace, and returns True there. Without permission, it returns False."""
     if ENTERED in os.environ:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    elif os.geteuid() == 0:
+    elif can_make_network():
         os.environ[ENTERED] = "1"
         os.execvp("unshare", ["unshare", "--net", "--", sys.executable, *sys.argv])
     return ENTERED in os.environ
+
+
+def enter_or_skip() -> None:
+    if not enter():
+        skip_all(NO_NETWORK)

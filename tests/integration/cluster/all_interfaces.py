@@ -18,9 +18,8 @@ import programs
 from certificates import Authority
 from gateway_harness import Wire
 from holdfastctl import Holdfastctl
-from overheard import enter_network
+from own_network import enter_or_skip
 from processes import PATIENCE_S, Process, wait_until
-from skips import skip_all
 
 BUILD = harness.build()
 CTL = programs.path(BUILD, "holdfastctl")
@@ -128,8 +127,6 @@ def test_check_sees_a_holder_of_either_family():
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0:
-        skip_all("a network namespace needs root")
-    assert enter_network()
+    enter_or_skip()
     subprocess.run(["ip", "address", "add", f"{ELSEWHERE}/32", "dev", "lo"], check=True)
     harness.run_tests(globals())

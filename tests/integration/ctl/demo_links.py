@@ -49,7 +49,7 @@ class Links(Case):
     def capture(self, demo):
         """Returns what was sent to the Raft ports and to the client ports of the nodes during 20 orders or more."""
         if not CAN_CAPTURE:
-            self.skipTest("capturing packets needs root")
+            self.skipTest("capturing packets is not permitted")
         ports = [{node[kind] for node in demo.state()["nodes"]} for kind in ("raft_port", "node_port")]
         urls, numbers, heard, placed = itertools.cycle(demo.info["urls"].split(",")), itertools.count(), [b"", b""], 0
         with concurrent.futures.ThreadPoolExecutor() as pool:

@@ -13,6 +13,7 @@ import tempfile
 import harness
 from holdfastctl import Holdfastctl
 from own_mounts import unshare_mounts
+from privileges import NO_NAMESPACES, can_make_namespaces
 from processes import Process
 from skips import skip_all
 
@@ -107,8 +108,8 @@ def test_hints_name_what_runs_the_gateways():
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0:
-        skip_all("namespaces need root")
+    if not can_make_namespaces():
+        skip_all(NO_NAMESPACES)
     if "unchanged" in unshare_mounts():
         skip_all("in a chroot, a mount over /etc could reach beyond this test")
     if os.environ.get("HOLDFAST_TEST_NAMESPACES") == __file__:

@@ -27,7 +27,7 @@ from own_mounts import unshare_mounts
 from private_pg import PrivatePostgres, psql
 from processes import wait
 from served_host import SMALL_NODE, Serve
-from skips import require_postgres, skip_all
+from skips import require_postgres
 
 CTL = programs.path(harness.build(), "holdfastctl")
 PLAIN = Holdfastctl(CTL)  # without a context
@@ -566,6 +566,5 @@ def main():
 
 
 if __name__ == "__main__":
-    if not own_network.enter():  # the ports are fixed
-        skip_all("a network namespace needs root")
+    own_network.enter_or_skip()  # the ports are fixed
     main()

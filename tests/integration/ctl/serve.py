@@ -21,6 +21,7 @@ import programs
 from faultclock import FaultClock
 from faultio import Faults
 from own_mounts import unshare_mounts
+from privileges import NO_NAMESPACES, can_make_namespaces
 from processes import children, is_stopped, start_time, wait_until
 from served_host import ADMIN, BACKUP, GATEWAY, NODE, PATIENCE_S, RELAY, SERVICES, Host, Serve, wait_gone
 from skips import skip_part
@@ -299,8 +300,8 @@ def status_of(pid):
 
 def test_as_root_and_pid_1():
     unshare = ["unshare", *unshare_mounts(), "--net", "--pid", "--kill-child"]
-    if os.geteuid() != 0 or not shutil.which("ip") or subprocess.run([*unshare, "true"]).returncode != 0:
-        return skip_part("serve as root and as PID 1", "it needs root, namespaces and ip")
+    if not can_make_namespaces():
+        return skip_part("serve as root and as PID 1", NO_NAMESPACES)
     with tempfile.TemporaryDirectory(prefix="hf-serve-") as folder:
         root = pathlib.Path(folder).resolve()
         make_tree(root)

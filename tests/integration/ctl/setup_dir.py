@@ -21,11 +21,10 @@ from certificates import DAY_S, Authority
 from holdfastctl import Holdfastctl, clean_environment
 from private_pg import PrivatePostgres
 from processes import wait
-from skips import require_postgres, skip_all
+from skips import require_postgres
 from terminal import Terminal
 
-if not own_network.enter():  # the ports are fixed
-    skip_all("a network namespace needs root")
+own_network.enter_or_skip()  # the ports are fixed
 CTL = pathlib.Path(sys.argv.pop(1)).resolve() / "tools/ctl/holdfastctl"
 ENVIRONMENT = clean_environment()
 CLI = Holdfastctl(CTL)

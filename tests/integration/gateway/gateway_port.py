@@ -17,15 +17,13 @@ from clusters.further_gateway import FurtherGateway, ordering
 from clusters.gateway import run_gateway_tests
 from gateway_harness import Wire
 from processes import PATIENCE_S, Process, free_port, wait, wait_until
-from skips import skip_all
 
 PROXY = "127.0.0.2"  # the address from which connections begin with a header
 
 
 def enter():
     """Goes on in a network namespace that has a loopback device only."""
-    if not own_network.enter():
-        skip_all("a network namespace needs root")
+    own_network.enter_or_skip()
     # Connections that a gateway has not accepted when it ends go to another one.
     pathlib.Path("/proc/sys/net/ipv4/tcp_migrate_req").write_text("1")
 

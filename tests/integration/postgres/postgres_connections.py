@@ -24,6 +24,7 @@ from own_mounts import unshare_mounts
 from postgres_server import give_to_server
 from postgres_servers import PgBouncer, Silent, Standby
 from private_pg import PrivatePostgres
+from privileges import NO_NAMESPACES, can_make_namespaces
 from processes import PATIENCE_S, Process, free_port, wait
 from relay_stage import Certificate
 from skips import require_postgres, skip_part
@@ -136,15 +137,15 @@ def answer_names(sock):
 
 
 def in_own_network(test):
-    """Runs the test again in a network of its own, with nothing but a loopback; True when we are in it. Only root can."""
+    """Runs the test again in a network of its own, with nothing but a loopback; True when we are in it."""
     if os.environ.get("OWN_NETWORK") == "1":
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         return True
-    if os.geteuid() == 0:
+    if can_make_namespaces():
         subprocess.run(["unshare", "--net", *unshare_mounts(), sys.executable, __file__, str(BUILD), test], check=True,
                        env={**os.environ, "OWN_NETWORK": "1"}, timeout=280)
     else:
-        skip_part(test, "a network namespace needs root")
+        skip_part(test, NO_NAMESPACES)
     return False
 
 

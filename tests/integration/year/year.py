@@ -25,7 +25,7 @@ from drop_year.growth import Growth
 from drop_year.host import Host
 from private_pg import PrivatePostgres
 from processes import wait
-from skips import require_postgres, skip_all
+from skips import require_postgres
 
 WEEKS_MIN = 4
 EXPECTED = {"turn in a line", "turn in a draw", "verified draw", "late payment (paid)", "late payment (refund_due)",
@@ -165,8 +165,7 @@ def parse_options() -> argparse.Namespace:
 def main() -> None:
     options = parse_options()
     require_postgres()
-    if not own_network.enter():
-        skip_all("a network namespace needs root")
+    own_network.enter_or_skip()
     with contextlib.ExitStack() as stack:
         if not options.no_restarts:
             clock_folder = enter_shifted_time(options.build)

@@ -18,6 +18,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from own_mounts import unshare_mounts  # noqa: E402
+from privileges import can_make_namespaces  # noqa: E402
 
 ENTERED = "CONTAINER_IMAGES_NAMESPACE"
 TOP = HERE.parents[2]
@@ -68,7 +69,7 @@ def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, contex
 def main() -> None:
     if len(sys.argv) != 2:
         sys.exit(__doc__)
-    if os.geteuid() != 0:
+    if not can_make_namespaces():
         return  # The tests report that they are skipped.
     if ENTERED not in os.environ:  # Buildah's mounts end with this namespace.
         os.execvpe("unshare", ["unshare", *unshare_mounts(), sys.executable, *sys.argv], {**os.environ, ENTERED: "1"})

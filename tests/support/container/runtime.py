@@ -22,6 +22,7 @@ import typing
 from collections.abc import Callable, Iterator
 
 import hosts
+from privileges import NO_NAMESPACES, can_make_namespaces
 from skips import skip_all, skip_part
 
 ADDRESS = "10.0.0.1"  # of the test itself
@@ -88,8 +89,8 @@ def make_group(name: str) -> pathlib.Path | None:
 
 @contextlib.contextmanager
 def machine(build: pathlib.Path) -> Iterator[Machine]:
-    if os.geteuid() != 0:
-        skip_all("namespaces need root")
+    if not can_make_namespaces():
+        skip_all(NO_NAMESPACES)
     if not (build / "containers/postgres/config.json").exists():
         skip_all(f"there are no images: run tests/support/container/images.py {build}")
     if os.environ.get(hosts.ENTERED):
