@@ -5,6 +5,7 @@ tests/integration/setup/lost_checkout.py has the service itself, on a host with 
 Usage: recover_checkout.py BUILD
 """
 import contextlib
+import hashlib
 import json
 import os
 import shutil
@@ -19,10 +20,13 @@ from holdfastctl import FAILURE, USAGE, clean_environment
 from private_pg import PrivatePostgres, program, psql
 from processes import wait
 from recover import PLAIN, Shop, damaged_copy
-from skips import require_postgres, skip_all
+from skips import require_postgres
 
 MIGRATIONS = sorted(harness.ROOT.glob("integrations/checkout/src/schema/*-*.ts"), key=lambda file: int(file.name.split("-")[0]))
 SCHEMA = ";".join(file.read_text(encoding="utf-8").split("`")[-2] for file in MIGRATIONS)
+# How a dump of pg_dump 18.6 begins.
+HEADER_18 = (bytes.fromhex("5047444d50 011000 040801 01 0011000000 002f000000 0016000000 0001000000 0000000000 007f000000 0000000000")
+             + b"\0\x04\0\0\0shop\0\x1e\0\0\x0015.18 (Debian 15.18-0+deb12u1)\0\x04\0\0\x0018.6\0")
 
 
 def time_ms(dump):
@@ -130,6 +134,19 @@ def check_refusals(checkout, backup):
     assert checkout.buyers() == []
 
 
+def check_old_pg_restore(checkout, backup, pattern):
+    """For one attempt, these dumps have versions that no installed pg_restore reads."""
+    header = HEADER_18.replace(b"PGDMP\x01\x10", b"PGDMP\x01\x63").replace(b"18.6", b"99.6")
+    originals = {path: path.read_bytes() for path in backup.glob(pattern + "*")}
+    for dump in backup.glob(pattern):
+        dump.write_bytes(header)
+        dump.with_suffix(".dump.sha256").write_text(f"{hashlib.sha256(header).hexdigest()}  {dump.name}\n")
+    said = PLAIN.ctl(*checkout.host.words(backup), status=FAILURE).stderr
+    assert "written by pg_dump 99, but pg_restore has version" in said and "The server has" not in said, said
+    for path, content in originals.items():
+        path.write_bytes(content)
+
+
 def check_interruption(checkout, backup):
     """An uncommitted schema of the same name stops pg_restore, until it is killed with recover."""
     checkout.empty()
@@ -175,6 +192,7 @@ def check_repetitions(checkout, backup):
     shutil.move(backup / "checkout", "away")
     check_left_alone(checkout, backup, "no intact dump")
     shutil.move("away", backup / "checkout")
+    check_old_pg_restore(checkout, backup, "checkout/*.dump")
     os.truncate(newest, 100)
     check_restored(checkout, backup, previous, ["ada"])
 
@@ -190,12 +208,12 @@ def main():
         checkout.host.replace(export)
         checkout.shop.lose_database()
         check_refusals(checkout, backup)
+        check_old_pg_restore(checkout, backup, "*/*-main.dump")
         check_interruption(checkout, backup)
         with checkout.host.running():
             check_repetitions(checkout, backup)
 
 
 if __name__ == "__main__":
-    if not own_network.enter():  # the ports are fixed
-        skip_all("a network namespace needs root")
+    own_network.enter_or_skip()  # the ports are fixed
     main()

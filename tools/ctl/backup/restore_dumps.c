@@ -3,13 +3,16 @@
  * The role that connects becomes the owner of all objects. Grants are restored, so the roles that
  * they name must exist; that is checked first, because grants come at the end of a long restore. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include "storage/backup/log.h"
 #include "tools/ctl/backup/pg_program.h"
+#include "tools/ctl/backup/pg_versions.h"
 #include "tools/ctl/backup/restore.h"
 
 /* ---- choosing ---- */
@@ -123,13 +126,18 @@ static void check_grantee(PGconn *c, char *line, struct text *missing)
     text_close(&statement);
 }
 
-static enum ctl_exit run_pg_restore(const char *const *arguments, PGconn *connection)
+static enum ctl_exit run_pg_restore(const char *const *arguments, const char *dump,
+                                    PGconn *connection)
 {
     char error[BACKUP_ERROR_SIZE];
     if (pg_program_run(arguments, connection, error) < 0) {
+        int fd = open(dump, O_RDONLY | O_CLOEXEC);
+        if (fd >= 0) {
+            pg_versions_explain(fd, connection, error);
+            close(fd);
+        }
         ctl_say("%s", error);
-        ctl_hint("read the messages of pg_restore above; the server's version must be at least "
-                 "that of pg_restore");
+        ctl_hint("read the messages of pg_restore above");
         return CTL_FAILURE;
     }
     return CTL_OK;
@@ -147,7 +155,7 @@ static enum ctl_exit check_roles(PGconn *c, const char *server, const char *dump
     snprintf(option, sizeof option, "--file=/proc/self/fd/%d", fd);
     const char *const arguments[] = {
         "pg_restore", "--schema-only", "--no-owner", option, "--", dump, NULL};
-    enum ctl_exit rv = run_pg_restore(arguments, NULL);
+    enum ctl_exit rv = run_pg_restore(arguments, dump, NULL);
     struct text missing = TEXT_INIT;
     char *line = NULL;
     size_t size = 0;
@@ -211,7 +219,7 @@ enum ctl_exit restore_dumps(struct ctl_servers *servers, const bool is_empty[sta
                 "--",         set.of_server[i]->path, NULL};
             ctl_say("loading %s into the server '%s'", set.of_server[i]->path,
                     known->items[i].name);
-            rv = run_pg_restore(arguments, servers->connections[i]);
+            rv = run_pg_restore(arguments, set.of_server[i]->path, servers->connections[i]);
             *loaded = true;
         }
     }

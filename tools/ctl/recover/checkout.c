@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "tools/ctl/backup/checkout_dumps.h"
 #include "tools/ctl/backup/pg_program.h"
+#include "tools/ctl/backup/pg_versions.h"
 #include "tools/ctl/postgres/postgres.h"
 #include "tools/ctl/recover/recover.h"
 
@@ -124,9 +125,13 @@ static int load(const struct task *task, PGconn *c, struct outcome *outcome)
         return backup_fail(outcome->error, "cannot run pg_restore: %s", strerror(errno));
     }
     outcome->state = CHECKOUT_INTACT;
-    return pg_program_run(
+    result = pg_program_run(
         HOST_WORDS("pg_restore", "--single-transaction", "--no-privileges", "--no-tablespaces"), c,
         outcome->error);
+    if (result < 0) {
+        pg_versions_explain(task->dump_fd, c, outcome->error);
+    }
+    return result;
 }
 
 static void run_task_cb(const void *question, void *result)
