@@ -214,7 +214,8 @@ PAGE_OWN: Fields = {"own": field(list_of(TEXT), "with an API key: the fields tha
 
 TEXT_OR_INT: Schema = {"type": ["string", "integer", "null"]}
 ORDER_VERSION = field(INT, "the order's version when the checkout began; the payment's extras do not count if the order's "
-                      "extras_version is higher. Ignored before data format 6", minimum=1)
+                      "extras_version is higher, unless only a replacement raised it and no discount comes back. "
+                      "Ignored before data format 6", minimum=1)
 PAYMENT_EVENT: Fields = {
     "payment_id": field(TEXT_OR_INT, "the platform's ID of this payment; default: the event's webhook-id"),
     "order_id": "OrderId",
@@ -772,8 +773,8 @@ SCHEMAS: dict[str, Schema] = {
         "events_refused!": field(INT, "refused events that will be retried"),
         "events_waiting!": field(INT, "events waiting behind a refused event of the same order"),
         "events_dead!": field(INT, "events whose automatic retries have ended; an administrator must retry or skip them"),
-        "checkout_service": field(FLAG, "whether the receiver is the checkout service; absent if that is not known during "
-                                        "an upgrade"),
+        "checkout_service": field(FLAG, "whether the webhook has the name and the path of the checkout service; false does "
+                                        "not rule out the service behind a proxy. It can be absent during an upgrade"),
     }),
     "SinkPage": record({
         "items!": field(list_of("Sink"), "all event receivers"),

@@ -3449,7 +3449,7 @@ export interface components {
             extras?: components["schemas"]["ExtraPut"][] | null;
             /**
              * Format: int64
-             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher. Ignored before data format 6
+             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher, unless only a replacement raised it and no discount comes back. Ignored before data format 6
              */
             order_version?: string | number | null;
             /**
@@ -3488,7 +3488,7 @@ export interface components {
                 extras?: components["schemas"]["ExtraPut"][] | null;
                 /**
                  * Format: int64
-                 * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher. Ignored before data format 6
+                 * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher, unless only a replacement raised it and no discount comes back. Ignored before data format 6
                  */
                 order_version?: string | number | null;
                 /**
@@ -3523,7 +3523,7 @@ export interface components {
             extras?: components["schemas"]["ExtraPut"][];
             /**
              * Format: int64
-             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher. Ignored before data format 6
+             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher, unless only a replacement raised it and no discount comes back. Ignored before data format 6
              */
             order_version?: number;
             /**
@@ -4359,7 +4359,7 @@ export interface components {
              * @description events whose automatic retries have ended; an administrator must retry or skip them
              */
             events_dead: number;
-            /** @description whether the receiver is the checkout service; absent if that is not known during an upgrade */
+            /** @description whether the webhook has the name and the path of the checkout service; false does not rule out the service behind a proxy. It can be absent during an upgrade */
             checkout_service?: boolean;
         };
         Version: {
