@@ -5,6 +5,8 @@
 import { ask } from "./api.js"
 
 export const isCheckout = sink => sink.checkout_service === true
+/* Behind a proxy, the service's webhook still has its name. */
+export const hasCheckoutName = sink => sink.name === "checkout"
 
 /* before, after: around a refund. late: about a payment for a cancelled order. listed: about the payments to refund. */
 const BY_STAFF = {

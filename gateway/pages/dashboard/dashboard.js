@@ -5,7 +5,7 @@
  * is wrong, and no other. */
 import { ask, may, Refusal, signIn, SignedOut, signOut, whoAmI } from "./api.js"
 import { showCharts } from "./charts.js"
-import { isCheckout, readSinks } from "./checkout.js"
+import { hasCheckoutName, readSinks } from "./checkout.js"
 import { readChanges, showHistory } from "./history.js"
 import { needsOfSinks, readMoney, showEvents, showMoney, showNodes } from "./machines.js"
 import "./orders.js"
@@ -48,7 +48,7 @@ async function showReadiness() {
     const ready = (await fetch("/readyz", { cache: "no-store", signal: AbortSignal.timeout(PAUSE_MS) })).ok
     if (!ready) return showVerdict("stop", "This gateway is not accepting orders.", [])
     await reading
-    const needs = needsOfSinks(seldom.sinks.filter(isCheckout))
+    const needs = needsOfSinks(seldom.sinks.filter(hasCheckoutName))
     showVerdict(needs.length ? "warn" : "ok", "Accepting orders.", needs)
 }
 
@@ -68,7 +68,7 @@ async function showCluster() {
     const c = await ask("/v1/cluster")
     setClock(c.time, c.orders.until)
     if (c.status === "healthy") await reading /* whether somebody is needed all the same */
-    judge(c, [...seldom.draws, ...needsOfSinks(seldom.sinks)], seldom.owed.length > 0, seldom.sinks.some(isCheckout))
+    judge(c, [...seldom.draws, ...needsOfSinks(seldom.sinks)], seldom.owed.length > 0, seldom.sinks.some(hasCheckoutName))
     showCharts(c.orders, showHistory(c.orders, sales, seldom.changes))
     showNodes(c)
     showEvents(c, seldom.sinks)

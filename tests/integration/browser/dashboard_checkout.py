@@ -37,6 +37,13 @@ def check_commands_without_service():
     assert "refund 18.00 EUR to the buyer through your payment platform\n" in said, said
 
 
+def check_commands_with_other_webhook():
+    assert not warns_of_addresses("amy@mail.example")
+    assert "cannot tell who refunds" in DEMO.ctl("order", "refund", paid_order("amy"), "--amount", "100").stderr
+    said = DEMO.ctl("order", "exchange", paid_order("ben"), "--line", "child").stderr
+    assert "through your payment platform; if you use the checkout service, leave that to it" in said, said
+
+
 def check_stopped(driver):
     """No event is waiting, and scripts see a healthy cluster."""
     wait("status warns", lambda: "warning: the checkout service is unavailable" in DEMO.ctl("status").stderr)
@@ -81,11 +88,12 @@ def main():
     with demo("--nodes", 1), browser() as driver, WebhookServer() as other:
         for sku in ("adult", "child"):
             ctl("sku", "put", sku)
-            ctl("sku", "adjust", sku, 10)
+            ctl("sku", "adjust", sku, 12)
         ctl("sale", "put", "show", "--currency", "EUR", "--opens", "now", "--closes", "+2h", "--offer", "adult=3000",
             "--offer", "child=1200")
-        ctl("webhook", "add", "checkout-statistics", other.url)
         check_commands_without_service()
+        ctl("webhook", "add", "checkout-statistics", other.url)
+        check_commands_with_other_webhook()
         port = free_port()
         ctl("webhook", "add", "checkout", f"http://127.0.0.1:{port}/events/holdfast?key=s3cret", "--type", "order.refunded")
         check_stopped(driver)
