@@ -27,7 +27,7 @@ import typing
 import uuid
 
 from own_mounts import unshare_mounts
-from privileges import NO_NAMESPACES, can_make_namespaces
+from skips import NO_NAMESPACES, can_make_namespaces
 
 HERE = pathlib.Path(__file__).resolve().parent
 ENTERED = "HOLDFAST_TEST_NAMESPACES"  # set in the namespaces, to the temporary folder

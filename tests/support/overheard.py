@@ -4,8 +4,7 @@ import socket
 import time
 
 import own_network
-from privileges import CAP_NET_RAW, NO_NETWORK, has_capability
-from skips import skip_part
+from skips import CAP_NET_RAW, NO_NETWORK, has_capability, skip_part
 
 ETH_P_ALL = 3
 

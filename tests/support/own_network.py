@@ -3,8 +3,7 @@ import os
 import subprocess
 import sys
 
-from privileges import NO_NETWORK, can_make_network
-from skips import skip_all
+from skips import NO_NETWORK, can_make_network, skip_all
 
 ENTERED = "HOLDFAST_TEST_OWN_NETWORK"
 

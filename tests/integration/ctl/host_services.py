@@ -13,9 +13,8 @@ import tempfile
 import harness
 from holdfastctl import Holdfastctl
 from own_mounts import unshare_mounts
-from privileges import NO_NAMESPACES, can_make_namespaces
 from processes import Process
-from skips import skip_all
+from skips import NO_NAMESPACES, can_make_namespaces, skip_all
 
 FOLDER = "HOLDFAST_TEST_FOLDER"
 ETC, BIN = pathlib.Path("/etc/holdfast"), pathlib.Path("/run/bin")

@@ -25,7 +25,8 @@ from skips import require_postgres
 MIGRATIONS = sorted(harness.ROOT.glob("integrations/checkout/src/schema/*-*.ts"), key=lambda file: int(file.name.split("-")[0]))
 SCHEMA = ";".join(file.read_text(encoding="utf-8").split("`")[-2] for file in MIGRATIONS)
 # How a dump of pg_dump 18.6 begins.
-HEADER_18 = (bytes.fromhex("5047444d50 011000 040801 01 0011000000 002f000000 0016000000 0001000000 0000000000 007f000000 0000000000")
+HEADER_18 = (bytes.fromhex("5047444d50 011000 040801 01"
+                           "0011000000 002f000000 0016000000 0001000000 0000000000 007f000000 0000000000")
              + b"\0\x04\0\0\0shop\0\x1e\0\0\x0015.18 (Debian 15.18-0+deb12u1)\0\x04\0\0\x0018.6\0")
 
 

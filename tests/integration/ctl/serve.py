@@ -21,10 +21,9 @@ import programs
 from faultclock import FaultClock
 from faultio import Faults
 from own_mounts import unshare_mounts
-from privileges import NO_NAMESPACES, can_make_namespaces
 from processes import children, is_stopped, start_time, wait_until
 from served_host import ADMIN, BACKUP, GATEWAY, NODE, PATIENCE_S, RELAY, SERVICES, Host, Serve, wait_gone
-from skips import skip_part
+from skips import NO_NAMESPACES, can_make_namespaces, skip_part
 from terminal import Terminal
 
 BUILD = harness.build()

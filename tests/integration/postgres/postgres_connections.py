@@ -24,10 +24,9 @@ from own_mounts import unshare_mounts
 from postgres_server import give_to_server
 from postgres_servers import PgBouncer, Silent, Standby
 from private_pg import PrivatePostgres
-from privileges import NO_NAMESPACES, can_make_namespaces
 from processes import PATIENCE_S, Process, free_port, wait
 from relay_stage import Certificate
-from skips import require_postgres, skip_part
+from skips import NO_NAMESPACES, can_make_namespaces, require_postgres, skip_part
 from time_jump import HOUR_MS, TimeJump
 
 BUILD = harness.build()

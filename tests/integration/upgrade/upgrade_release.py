@@ -95,7 +95,7 @@ def expect_hold_to_continue(shop: Orders) -> None:
 
 
 def expect_past_sale_to_work(shop: Orders, data_format: int) -> None:
-    """A buyer can swap for a unit that arrived before format 7. Orders that left memory before the raise count against the limit."""
+    """A buyer can swap for a unit that arrived before format 7. Orders that have left memory count against the limit."""
     token = {"Authorization": "Bearer " + shop.stage.user_token("swapper")}
     swap = shop.stage.call("POST", f"/v1/orders/{shop.ids['swapper']}/exchange", LARGE, key="swap", headers=token)
     assert swap.status == 201 if data_format < 7 else swap.code == "SOLD_OUT", swap.body

@@ -18,7 +18,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
 from own_mounts import unshare_mounts  # noqa: E402
-from privileges import can_make_namespaces  # noqa: E402
+from skips import can_make_namespaces  # noqa: E402
 
 ENTERED = "CONTAINER_IMAGES_NAMESPACE"
 TOP = HERE.parents[2]

@@ -22,8 +22,7 @@ import typing
 from collections.abc import Callable, Iterator
 
 import hosts
-from privileges import NO_NAMESPACES, can_make_namespaces
-from skips import skip_all, skip_part
+from skips import NO_NAMESPACES, can_make_namespaces, skip_all, skip_part
 
 ADDRESS = "10.0.0.1"  # of the test itself
 GROUP = "CONTAINER_TEST_GROUP"  # the variable that names the test's memory control group
