@@ -26,6 +26,7 @@ endif
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now'), language: 'c')
 
 fuzz_link_args = [] # of the targets in tests/fuzz alone
+fuzz_untraced_args = [] # of code whose comparisons cannot guide libFuzzer: tests/fuzz/README.md
 if get_option('fuzz')
   if cc.get_id() != 'clang'
     error('-Dfuzz=true needs clang: CC=clang meson setup build-fuzz -Dfuzz=true')
@@ -34,6 +35,7 @@ if get_option('fuzz')
   add_project_arguments(fuzz_sanitizers, '-fsanitize=fuzzer-no-link', language: 'c')
   add_project_link_arguments(fuzz_sanitizers, language: 'c')
   fuzz_link_args += '-fsanitize=fuzzer'
+  fuzz_untraced_args += '-fno-sanitize-coverage=trace-cmp'
 endif
 
 # Given parts, all from Debian packages (tools/setup installs them).

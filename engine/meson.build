@@ -18,7 +18,7 @@ engine_sources = files(
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',
   'audit_details.c', 'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',
   'lease.c', 'precondition.c')
-engine_lib = static_library('engine', engine_sources,
+engine_lib = static_library('engine', engine_sources, c_args: fuzz_untraced_args,
   include_directories: root_inc, dependencies: [base, proto, libxxhash.partial_dependency(compile_args: true, includes: true), libsodium])
 engine_dep = declare_dependency(link_with: engine_lib, include_directories: root_inc,
   dependencies: [base, proto])

@@ -3,25 +3,31 @@
  * Input: a script. Its first bytes choose the data format, the limits, and whether a stocked sale is there to begin with.
  * Each further step is one byte and what it needs: generated commands (tests/generator), the last command again, a whole
  * encoded command as it stands, the end of the batch, time that passes, a checkpoint with a restart. Limits are so small
- * that each is reached.
+ * that each is reached. In this form, every choice of the generator is a byte of the input. script/compact.h has a shorter form.
  *
  * Asserted after every batch: no invariant is broken; every reply is one that the wire can carry; the audit log reads as
- * UTF-8; a twin that applied the same has the same digest; what a checkpoint gave loads to the same digest.
+ * UTF-8; a twin that applied the same has the same digest; what a checkpoint gave loads to the same digest. After a restart,
+ * reads agree: script/reads.h.
  *
- * Before the first input, fuzz_begin checks the generator: in every format, each kind of that format must succeed.
+ * fuzz_seeds also checks the generator: in every format, each kind of that format must succeed.
  * So must each older kind with the fields that format 5 gave it. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/prng.h"
+#include "engine/checkpoint.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
+#include "engine/turns/hold_guard.h"
 #include "engine/views.h"
 #include "proto/command/batch.h"
 #include "proto/command/reply.h"
 #include "proto/format.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/script/compact.h"
 #include "tests/fuzz/script/orders.h"
+#include "tests/fuzz/script/reads.h"
+#include "tests/generator/greedy.h"
 #include "tests/unit/engine/block_store.h"
 
 #define BATCHES_MAX 128
@@ -54,10 +60,27 @@ static const struct generator_population population = {
     .mistake_one_in = 8,
 };
 
+/* With few SKUs and short times, buyers get in each other's way and sales end within a script. */
+static const struct generator_population ordinary_population = {
+    .skus = {.items = skus, .count = 3},
+    .kits = GENERATOR_NAMES(kits),
+    .sales = GENERATOR_NAMES(sales),
+    .users = GENERATOR_NAMES(users),
+    .skus_usual = 3,
+    .lines_max = 4,
+    .order_texts = ORDER_TEXT_COUNT,
+    .text_size_max = UINT32_MAX,
+    .delivery_max = 4,
+    .timeout_ms = 400,
+    .sale_ms = 4000,
+    .author_one_in = 2,
+    .mistake_one_in = 8,
+};
+
 static struct block_store store;
 static uint8_t batch_memory[BATCH_SIZE_MAX], encoded[COMMAND_SIZE_MAX];
 
-/* By format, the kinds that have succeeded, as bits. Only the check of the generator and fuzz_seeds read it. */
+/* By format, the kinds that have succeeded, as bits. Only the check of the generator reads it. */
 static uint64_t succeeded[FORMAT_NEWEST + 1];
 /* The kinds that have succeeded in a form that needs format 5, and those that must. */
 static uint64_t succeeded_in_form_5;
@@ -70,6 +93,7 @@ struct run {
     struct engine *engine, *twin;
     struct reader in;
     struct generator generator;
+    struct prng prng; /* of a compact script */
     struct script_orders orders;
     struct batch_builder batch;
     uint8_t kinds[BATCH_COMMANDS_MAX]; /* of the commands in the batch */
@@ -81,6 +105,8 @@ struct run {
     uint64_t index, format; /* format: in force before the batch */
     int64_t time_ms;
     uint32_t batches, replies;
+    bool is_checkpointing;
+    uint64_t checkpoint_index, checkpoint_digest; /* of the state when that checkpoint began */
 };
 
 static void check_reply(void *ctx, uint32_t position, const struct reply *reply)
@@ -141,10 +167,56 @@ static void end_batch(struct run *r)
     batch_begin(&r->batch, batch_memory, sizeof batch_memory);
 }
 
+/* A checkpoint must have the state of its beginning, whatever was applied since. */
+static void continue_checkpoint(struct run *r, size_t blocks_max)
+{
+    if (r->is_checkpointing && engine_checkpoint_step(r->engine, blocks_max) == 0) {
+        CHECK(engine_checkpoint_digest(r->engine) == r->checkpoint_digest);
+        engine_checkpoint_end(r->engine, true);
+        engine_destroy(block_store_load(&store, r->checkpoint_index, r->checkpoint_digest, false));
+        r->is_checkpointing = false;
+    }
+}
+
+static void step_checkpoint(struct run *r)
+{
+    if (!r->is_checkpointing) {
+        engine_checkpoint_begin(r->engine, block_store_put, &store);
+        r->is_checkpointing = true;
+        r->checkpoint_index = r->index;
+        r->checkpoint_digest = engine_digest(r->twin);
+    } else if (generator_one_in(&r->generator, 4)) {
+        engine_checkpoint_end(r->engine, false);
+        r->is_checkpointing = false;
+    } else {
+        continue_checkpoint(r, generator_below(&r->generator, 16));
+    }
+    (void)engine_settle(r->engine, generator_below(&r->generator, 8));
+}
+
+static void ignore_block_cb(void *ctx, const struct engine_block *block)
+{
+    (void)ctx;
+    (void)block;
+}
+
+static void restore(struct run *r)
+{
+    static const uint8_t cluster_id[16] = {1};
+    end_batch(r);
+    continue_checkpoint(r, SIZE_MAX);
+    r->index += RESTORE_GAP_MIN;
+    uint64_t generation = r->index / RESTORE_GAP_MIN;
+    engine_rebase(r->engine, cluster_id, RESTORE_GAP_MIN, generation, ignore_block_cb, NULL);
+    engine_rebase(r->twin, cluster_id, RESTORE_GAP_MIN, generation, ignore_block_cb, NULL);
+    end_batch(r);
+}
+
 /* The twin goes on from a checkpoint of the engine. */
 static void restart(struct run *r)
 {
     end_batch(r);
+    continue_checkpoint(r, SIZE_MAX);
     block_store_checkpoint(&store, r->engine);
     uint64_t digest = engine_digest(r->engine);
     CHECK(engine_digest(r->twin) == digest);
@@ -152,6 +224,22 @@ static void restart(struct run *r)
     store.room.orders_max = r->batches % 3 * 100; /* its memory may be laid out in another way */
     r->twin = block_store_load(&store, r->index, digest, r->batches % 2 == 1);
     CHECK(engine_digest(r->twin) == digest);
+    reads_check(r->engine, r->twin);
+}
+
+/* Every leader would give the same answer. The command is applied anyway, because the log may be older than the guard. */
+static void check_hold_guard(const struct run *r, const struct command *c)
+{
+    struct reply reply, twin_reply;
+    uint8_t out[REPLY_SIZE], twin_out[REPLY_SIZE];
+    bool answers = hold_guard_answer(r->engine, c, &reply);
+    CHECK(hold_guard_answer(r->twin, c, &twin_reply) == answers);
+    if (answers) {
+        reply_encode(&reply, out);
+        reply_encode(&twin_reply, twin_out);
+        CHECK(memcmp(out, twin_out, sizeof out) == 0);
+        CHECK(reply_decode(&reply, out, sizeof out) == 0);
+    }
 }
 
 static void add(struct run *r, const void *data, size_t size)
@@ -163,6 +251,7 @@ static void add(struct run *r, const void *data, size_t size)
     r->kinds[r->batch.count - 1] = command_kind_of(data, size);
     struct command c;
     CHECK(command_decode(&c, data, size) == 0);
+    check_hold_guard(r, &c);
     r->in_form_5[r->batch.count - 1] = r->format >= 5 && command_format(&c) == 5;
     r->is_stray[r->batch.count - 1] =
         (c.kind == COMMAND_PAYMENT_APPLY || c.kind == COMMAND_PAYMENT_REPORT) &&
@@ -209,6 +298,17 @@ static bool can_recall_payment(const struct run *r, uint64_t order)
     return !engine_may_have_forgotten(r->engine, order);
 }
 
+static void submit_all(struct run *r, struct command *commands, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        struct order_view *row = &commands[i].order_recall.order;
+        if (commands[i].kind == COMMAND_ORDER_RECALL && !can_recall_payment(r, row->id)) {
+            row->payment = STR_LITERAL("");
+        }
+        submit(r, &commands[i]);
+    }
+}
+
 /* Submits a step of the default mix, or one command of the kind that the next byte names. */
 static void submit_step(struct run *r, bool of_mix)
 {
@@ -221,13 +321,7 @@ static void submit_step(struct run *r, bool of_mix)
         generator_command(g, (enum command_kind)(1 + generator_below(g, COMMAND_KIND_MAX)),
                           commands);
     }
-    for (uint32_t i = 0; i < count; i++) {
-        struct order_view *row = &commands[i].order_recall.order;
-        if (commands[i].kind == COMMAND_ORDER_RECALL && !can_recall_payment(r, row->id)) {
-            row->payment = STR_LITERAL("");
-        }
-        submit(r, &commands[i]);
-    }
+    submit_all(r, commands, count);
 }
 
 static void step(struct run *r)
@@ -260,30 +354,26 @@ static void step(struct run *r)
     }
 }
 
-static uint32_t pick_limit(struct generator *g, uint32_t usual)
+static uint32_t pick_limit(struct generator *g, bool is_cramped, uint32_t usual)
 {
-    return generator_one_in(g, 4) ? 1 + generator_below(g, usual) : usual;
+    return is_cramped && generator_one_in(g, 4) ? 1 + generator_below(g, usual) : usual;
 }
 
-static void initialize(struct run *r)
+static void initialize(struct run *r, uint32_t format, bool is_cramped)
 {
-    struct reader *in = &r->in;
     struct generator *g = &r->generator;
     struct command c = {.kind = COMMAND_INIT, .scope = STR_LITERAL("sys")};
-    /* The first byte is the format itself, so that a stored input keeps it when a format is added. */
-    uint32_t named = fuzz_below(in, FORMAT_NEWEST + 1);
-    uint32_t format = named != 0 ? named : FORMAT_NEWEST;
     struct command_limits *l = &c.init.limits;
-    c.init.shards = 1 + fuzz_below(in, 4);
-    l->skus_max = ARRAY_COUNT(skus) + ARRAY_COUNT(kits) - fuzz_below(in, 2);
+    c.init.shards = 1 + generator_below(g, 4);
+    l->skus_max = ARRAY_COUNT(skus) + ARRAY_COUNT(kits) - generator_below(g, 2);
     l->sales_max = 3;
-    l->users_max = pick_limit(g, 12);
-    l->eligibilities_max = pick_limit(g, 12);
-    l->orders_max = pick_limit(g, 16);
-    l->idempotency_max = pick_limit(g, 96);
+    l->users_max = pick_limit(g, is_cramped, 12);
+    l->eligibilities_max = pick_limit(g, is_cramped, 12);
+    l->orders_max = pick_limit(g, is_cramped, 16);
+    l->idempotency_max = pick_limit(g, is_cramped, 96);
     l->leases_max = 2;
-    l->events_max = pick_limit(g, 96);
-    l->expiries_per_batch_max = 4 - fuzz_below(in, 4);
+    l->events_max = pick_limit(g, is_cramped, 96);
+    l->expiries_per_batch_max = 4 - generator_below(g, 4);
     l->idempotency_retention_ms = (uint64_t)generator_number(g, 0, 1000, DURATION_MS_MAX);
     submit(r, &c);
     if (format > FORMAT_INITIAL) {
@@ -300,10 +390,35 @@ static void submit_generated(struct run *r, enum command_kind kind)
     end_batch(r);
 }
 
-static void stock_a_sale(struct run *r)
+/* Makes a sale that refuses nobody, and has what the traits of a compact script ask for. */
+static void design_sale(const struct run *r, unsigned traits, struct command *c)
+{
+    const struct generator_population *p = &r->generator.population;
+    const char *const offered[] = {skus[0], kits[0], kits[1]};
+    struct command_sale *s = &c->sale_put;
+    *c = (struct command){.kind = COMMAND_SALE_PUT};
+    memcpy(s->currency, "EUR", sizeof s->currency);
+    s->closes_ms = r->time_ms + p->sale_ms;
+    s->payment_timeout_ms = 2 * (uint64_t)p->timeout_ms;
+    s->orders_per_user_max = 20;
+    s->rehearsal = (traits & TRAIT_REHEARSAL) != 0;
+    if ((traits & TRAIT_LINE) != 0) {
+        s->allocation = ALLOCATION_LINE;
+        s->line_hold_ms = r->format >= GREEDY_FORMAT ? p->timeout_ms : 0;
+    }
+    for (size_t i = 0; i < ARRAY_COUNT(offered); i++) {
+        struct sku_view sku;
+        if (engine_get_sku(r->engine, str_from(offered[i]), &sku)) {
+            s->offers[s->offers_count++] = (struct command_offer){
+                .sku = str_from(offered[i]), .unit_price = 1000, .units_per_order_max = 100};
+        }
+    }
+}
+
+static void stock_a_sale(struct run *r, unsigned traits)
 {
     struct command c;
-    for (size_t i = 0; i < ARRAY_COUNT(skus); i++) {
+    for (size_t i = 0; i < r->generator.population.skus.count; i++) {
         struct str sku = str_from(skus[i]);
         generator_create_sku(current_generator(r), skus[i], false, &c);
         submit(r, &c);
@@ -317,7 +432,11 @@ static void stock_a_sale(struct run *r)
     }
     end_batch(r);
     submit_generated(r, COMMAND_PERSIST_ACK);
-    generator_command(current_generator(r), COMMAND_SALE_PUT, &c);
+    if ((traits & (TRAIT_LINE | TRAIT_REHEARSAL)) != 0) {
+        design_sale(r, traits, &c);
+    } else {
+        generator_command(current_generator(r), COMMAND_SALE_PUT, &c);
+    }
     c.sale_put.id = str_from(sales[0]); /* format 1 refuses some of the others */
     c.sale_put.expected_version = COMMAND_VERSION_ANY;
     submit(r, &c);
@@ -327,28 +446,118 @@ static void stock_a_sale(struct run *r)
     }
 }
 
-void fuzz_one(const uint8_t *data, size_t size)
+static void run_script(struct run *r, uint32_t format)
 {
-    struct run r = {.engine = engine_create(), .twin = engine_create(), .time_ms = 1000};
-    struct generator *g = &r.generator;
-    r.in = reader_init(data, size);
-    r.orders.engine = r.engine;
-    *g = (struct generator){.script = &r.in,
-                            .population = population,
-                            .orders = script_orders_source(&r.orders),
-                            .engine = r.engine};
-    batch_begin(&r.batch, batch_memory, sizeof batch_memory);
-    initialize(&r);
+    struct generator *g = &r->generator;
+    g->script = &r->in;
+    g->population = population;
+    initialize(r, format, true);
     if (generator_one_in(g, 8)) {
-        submit_generated(&r, COMMAND_DATABASE_SET);
+        submit_generated(r, COMMAND_DATABASE_SET);
     }
     g->population.lenient = !generator_one_in(g, 3);
     g->population.contested = generator_one_in(g, 4);
     if (!generator_one_in(g, 16)) {
-        stock_a_sale(&r);
+        stock_a_sale(r, 0);
     }
-    while (!fuzz_done(&r.in) && r.batches < BATCHES_MAX) {
-        step(&r);
+    while (!fuzz_done(&r->in) && r->batches < BATCHES_MAX) {
+        step(r);
+    }
+}
+
+/* ---- the compact form ---- */
+
+static uint32_t generate_compact_step(struct generator *g, uint32_t what, struct command *out)
+{
+    uint8_t weights[GENERATOR_WEIGHTS] = {[COMMAND_ORDER_PLACE] = 1}; /* if a story is impossible */
+    bool allows_greed = g->format >= GREEDY_FORMAT && g->population.hostile_one_in == 0;
+    if (what == STEP_GREEDY && allows_greed) {
+        return generator_greedy_step(g, GREEDY_ALL, out);
+    }
+    if (what == STEP_RETURN && allows_greed) {
+        return generator_return_step(g, out);
+    }
+    if (what != STEP_MIX && what <= COMMAND_KIND_MAX) {
+        weights[what] = UINT8_MAX;
+        return generator_step(g, weights, out);
+    }
+    if (what >= STEP_STORY && what < STEP_OF_STORY(GENERATOR_WEIGHTS)) {
+        weights[what - STEP_STORY + COMMAND_KIND_MAX + 1] = 8;
+        return generator_step(g, weights, out);
+    }
+    return generator_step(g, NULL, out);
+}
+
+static void compact_step(struct run *r, uint32_t what)
+{
+    static struct command commands[GENERATOR_STEP_MAX];
+    struct generator *g = current_generator(r);
+    switch (what) {
+    case STEP_AGAIN:
+        if (r->last_size > 0) {
+            add(r, encoded, r->last_size);
+        }
+        break;
+    case STEP_WAIT:
+        r->time_ms += generator_below(g, 2 * g->population.timeout_ms);
+        break;
+    case STEP_CHECKPOINT:
+        step_checkpoint(r);
+        break;
+    case STEP_RESTART:
+        restart(r);
+        break;
+    case STEP_RESTORE:
+        restore(r);
+        break;
+    default:
+        submit_all(r, commands, generate_compact_step(g, what, commands));
+        r->time_ms += generator_one_in(g, 2) ? generator_below(g, 64) : 0;
+    }
+}
+
+static void run_compact_script(struct run *r, uint32_t format)
+{
+    struct generator *g = &r->generator;
+    uint8_t traits = reader_u8(&r->in);
+    uint64_t seed = (uint64_t)reader_u8(&r->in) << 16;
+    r->prng = prng_init(seed);
+    g->prng = &r->prng;
+    g->population = (traits & TRAIT_HOSTILE) != 0 ? population : ordinary_population;
+    g->population.lenient = (traits & TRAIT_STRICT) == 0;
+    g->population.contested = (traits & TRAIT_CONTESTED) != 0;
+    initialize(r, format, (traits & TRAIT_CRAMPED) != 0);
+    if ((traits & TRAIT_NO_DATABASE) != 0) {
+        submit(r, &(struct command){.kind = COMMAND_DATABASE_SET, .database_set.none = true});
+    }
+    stock_a_sale(r, traits);
+    while (!fuzz_done(&r->in) && r->batches < BATCHES_MAX) {
+        uint32_t what = reader_u8(&r->in);
+        r->prng = prng_init(seed | what % STEP_SAME_BATCH << 8 | reader_u8(&r->in));
+        compact_step(r, what % STEP_SAME_BATCH);
+        if (what < STEP_SAME_BATCH) {
+            end_batch(r);
+        }
+    }
+}
+
+void fuzz_begin(void) {}
+
+void fuzz_one(const uint8_t *data, size_t size)
+{
+    struct run r = {.engine = engine_create(), .twin = engine_create(), .time_ms = 1000};
+    r.in = reader_init(data, size);
+    r.orders.engine = r.engine;
+    r.generator = (struct generator){.orders = script_orders_source(&r.orders), .engine = r.engine};
+    batch_begin(&r.batch, batch_memory, sizeof batch_memory);
+    /* The first byte has the format itself, so that a stored input keeps it when a format is added. */
+    uint32_t first = reader_u8(&r.in);
+    uint32_t named = first % COMPACT % (FORMAT_NEWEST + 1);
+    uint32_t format = named != 0 ? named : FORMAT_NEWEST;
+    if (first >= COMPACT) {
+        run_compact_script(&r, format);
+    } else {
+        run_script(&r, format);
     }
     end_batch(&r);
     CHECK(engine_digest(r.engine) == engine_digest(r.twin));
@@ -380,7 +589,7 @@ static uint32_t missing_kind(uint32_t format)
 }
 
 /* Runs pseudo-random scripts that begin in this format, until every kind has succeeded in it. */
-static void cover_format(uint32_t format, bool write_seeds)
+static void cover_format(uint32_t format)
 {
     struct prng prng = prng_init(format);
     for (uint32_t n = 0; n < SEEDS_PER_FORMAT || missing_kind(format) != 0; n++) {
@@ -395,7 +604,7 @@ static void cover_format(uint32_t format, bool write_seeds)
         }
         script[0] = (uint8_t)format;
         fuzz_one(script, sizeof script);
-        if (write_seeds && n < SEEDS_PER_FORMAT) {
+        if (n < SEEDS_PER_FORMAT) {
             char name[32];
             snprintf(name, sizeof name, "format-%u-%02u", format, n + 1);
             fuzz_seed(name, script, sizeof script / 3); /* a replay runs it hundreds of times */
@@ -403,21 +612,10 @@ static void cover_format(uint32_t format, bool write_seeds)
     }
 }
 
-static void cover_formats(bool write_seeds)
-{
-    memset(succeeded, 0, sizeof succeeded);
-    succeeded_in_form_5 = 0;
-    for (uint32_t format = FORMAT_OLDEST; format <= FORMAT_NEWEST; format++) {
-        cover_format(format, write_seeds);
-    }
-}
-
-void fuzz_begin(void)
-{
-    cover_formats(false);
-}
-
 void fuzz_seeds(void)
 {
-    cover_formats(true);
+    for (uint32_t format = FORMAT_OLDEST; format <= FORMAT_NEWEST; format++) {
+        cover_format(format);
+        compact_write_seeds(format);
+    }
 }

@@ -226,6 +226,13 @@ void fuzz_seeds(void)
     seed("host", false,
          "GET http://[::1]:80/version?a HTTP/1.1\r\nHost: [fe80::1%25e]:8080\r\n\r\n"
          "OPTIONS * HTTP/1.1\r\nHost: a%2D.b:\r\nContent-Length: 0 \t\r\n\r\n");
+    seed("trailers", false,
+         "POST /v1/payments/events HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n"
+         "2;x=\"a\\\"b\"\r\n{}\r\n0\r\nChecksum: 1\r\n\r\n");
+    seed("repeated-fields", false,
+         "GET /v1/sales/s HTTP/1.1\r\nHost: h\r\nAccept: text/html\r\nAccept: */*\r\n"
+         "If-None-Match: \"1\"\r\nIf-None-Match: \"2\"\r\n\r\n"
+         "GET /livez HTTP/1.1\r\nHost: h\r\nHost: i\r\n\r\n");
     seed("method", false, "FOO-1 /problems/sold-out HTTP/1.1\r\nHost: h\r\n\r\n");
     seed("smuggle", false,
          "POST /v1/orders HTTP/1.1\r\nHost: h\r\nContent-Length: 5\r\nTransfer-Encoding: "

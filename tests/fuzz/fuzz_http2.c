@@ -3,14 +3,10 @@
  * Input: the four bytes of struct script, and then the frames that follow the client's preface.
  * Asserted: the gateway sends whole frames; its header blocks decode, begin with a status, and have
  * no field that HTTP/2 forbids; all exchanges end, and all memory is given back to the budget. */
-#include <nghttp2/nghttp2.h>
-
+#include "tests/fuzz/clients/frames.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/http_world.h"
 #include "tests/unit/gateway/tls_client.h"
-
-#define FRAME_HEADER_SIZE 9
-#define PREFACE           NGHTTP2_CLIENT_MAGIC "\0\0\0\x04\0\0\0\0\0" /* with empty settings */
 
 /* A size of 0 means no limit. */
 struct script {
@@ -52,57 +48,14 @@ static struct str next_read(void *ctx)
     size_t size = c->record_size > 0 && c->record_size < c->left.len ? c->record_size : c->left.len;
     c->sent.len = 0;
     if (receive(c) == TLS_OK && SSL_is_init_finished(c->client)) {
-        CHECK(c->has_sent_preface || SSL_write(c->client, PREFACE, sizeof PREFACE - 1) > 0);
+        CHECK(c->has_sent_preface ||
+              SSL_write(c->client, FRAMES_PREFACE, sizeof FRAMES_PREFACE - 1) > 0);
         CHECK(size == 0 || SSL_write(c->client, c->left.ptr, (int)size) > 0);
         c->has_sent_preface = true;
         c->left = (struct str){c->left.ptr + size, c->left.len - (uint32_t)size};
     }
     tls_client_take(c->client, &c->sent);
     return (struct str){text_cstring(&c->sent), (uint32_t)c->sent.len};
-}
-
-/* ---- the checks ---- */
-
-static void check_fields(nghttp2_hd_inflater *inflater, const uint8_t *block, size_t size)
-{
-    int flags = 0;
-    for (size_t count = 0; (flags & NGHTTP2_HD_INFLATE_FINAL) == 0;) {
-        nghttp2_nv field;
-        ssize_t taken = nghttp2_hd_inflate_hd2(inflater, &field, &flags, block, size, 1);
-        CHECK(taken >= 0);
-        block += taken;
-        size -= (size_t)taken;
-        if ((flags & NGHTTP2_HD_INFLATE_EMIT) != 0) {
-            struct str name = {(const char *)field.name, (uint32_t)field.namelen};
-            CHECK(str_equal(name, STR_LITERAL(":status")) == (count++ == 0));
-            CHECK(!str_equal(name, STR_LITERAL("connection")) &&
-                  !str_equal(name, STR_LITERAL("transfer-encoding")));
-            CHECK(nghttp2_check_header_name(field.name, field.namelen) &&
-                  nghttp2_check_header_value_rfc9113(field.value, field.valuelen));
-        }
-    }
-    nghttp2_hd_inflate_end_headers(inflater);
-}
-
-/* A connection that is closed during a write may end within a frame. */
-static void check_frames(const struct text *frames, bool may_be_cut_off)
-{
-    const uint8_t *at = (const uint8_t *)text_cstring(frames), *end = at + frames->len;
-    nghttp2_hd_inflater *inflater;
-    CHECK(nghttp2_hd_inflate_new(&inflater) == 0);
-    while (end - at >= FRAME_HEADER_SIZE) {
-        size_t size = (size_t)at[0] << 16 | (size_t)at[1] << 8 | at[2];
-        if (size > (size_t)(end - at) - FRAME_HEADER_SIZE) {
-            break;
-        }
-        if (at[3] == NGHTTP2_HEADERS) {
-            CHECK((at[4] & NGHTTP2_FLAG_END_HEADERS) != 0);
-            check_fields(inflater, at + FRAME_HEADER_SIZE, size);
-        }
-        at += FRAME_HEADER_SIZE + size;
-    }
-    CHECK(at == end || may_be_cut_off);
-    nghttp2_hd_inflate_del(inflater);
 }
 
 void fuzz_one(const uint8_t *data, size_t size)
@@ -128,7 +81,7 @@ void fuzz_one(const uint8_t *data, size_t size)
         .ctx = &c};
     http_world_run(&in, NULL, 0, &c.received);
     CHECK(receive(&c) != TLS_FAILED && c.has_sent_preface);
-    check_frames(&c.frames, s.write_size > 0);
+    frames_check(&c.frames, s.write_size > 0);
     SSL_free(c.client);
     text_close(&c.sent);
     text_close(&c.received);
@@ -141,39 +94,10 @@ void fuzz_one(const uint8_t *data, size_t size)
 #define ORDER KEY "idempotency-key\nk\ncontent-type\napplication/json\n"
 #define BODY  "{\"sale_id\":\"s\",\"user_id\":\"u2\",\"lines\":[{\"sku\":\"A\",\"quantity\":2}]}"
 
-static void add_frame(struct text *t, uint8_t type, uint8_t flags, uint8_t stream, struct str body)
-{
-    const uint8_t header[FRAME_HEADER_SIZE] = {
-        0, (uint8_t)(body.len >> 8), (uint8_t)body.len, type, flags, 0, 0, 0, stream};
-    text_append(t, header, sizeof header);
-    text_append_str(t, body);
-}
-
-/* fields: names and values, each on a line. They stay uncompressed, so that mutations reach them. */
-static void add_head(struct text *t, uint8_t stream, const char *method, const char *path,
-                     const char *fields)
-{
-    struct text lines = TEXT_INIT, block = TEXT_INIT;
-    text_appendf(&lines, ":method\n%s\n:scheme\nhttps\n:authority\nh\n:path\n%s\n%s", method, path,
-                 fields);
-    bool is_name = true;
-    for (const char *line = text_cstring(&lines); *line != '\0'; is_name = !is_name) {
-        const uint8_t prefix[] = {0, (uint8_t)strcspn(line, "\n")};
-        text_append(&block, is_name ? prefix : prefix + 1, is_name ? 2 : 1);
-        text_append(&block, line, prefix[1]);
-        line += prefix[1] + 1;
-    }
-    uint8_t end = strcmp(method, "POST") != 0 ? NGHTTP2_FLAG_END_STREAM : 0;
-    add_frame(t, NGHTTP2_HEADERS, NGHTTP2_FLAG_END_HEADERS | end, stream,
-              (struct str){block.data, (uint32_t)block.len});
-    text_close(&lines);
-    text_close(&block);
-}
-
 static void add_order(struct text *t, uint8_t stream, const char *fields)
 {
-    add_head(t, stream, "POST", "/v1/orders", fields);
-    add_frame(t, NGHTTP2_DATA, NGHTTP2_FLAG_END_STREAM, stream, STR_LITERAL(BODY));
+    frames_add_head(t, stream, "POST", "/v1/orders", fields);
+    frames_add(t, NGHTTP2_DATA, NGHTTP2_FLAG_END_STREAM, stream, STR_LITERAL(BODY));
 }
 
 /* Empties frames. */
@@ -192,34 +116,34 @@ void fuzz_seeds(void)
     const struct str cancel = STR_LITERAL("\0\0\0\x08"), window = STR_LITERAL("\0\x10\0\0");
     struct text t = TEXT_INIT;
     add_order(&t, 1, ORDER "content-length\n65\n");
-    add_head(&t, 3, "HEAD", "/v1/sales/s", "");
+    frames_add_head(&t, 3, "HEAD", "/v1/sales/s", "");
     add_order(&t, 5, ORDER "expect\n100-continue\n");
     add_order(&t, 7, "");
     seed("orders", (struct script){.record_size = 40}, &t);
 
     add_order(&t, 1, ORDER);
-    add_frame(&t, NGHTTP2_RST_STREAM, 0, 1, cancel);
-    add_head(&t, 3, "POST", "/v1/orders", ORDER);
-    add_frame(&t, NGHTTP2_PING, 0, 0, STR_LITERAL("12345678"));
+    frames_add(&t, NGHTTP2_RST_STREAM, 0, 1, cancel);
+    frames_add_head(&t, 3, "POST", "/v1/orders", ORDER);
+    frames_add(&t, NGHTTP2_PING, 0, 0, STR_LITERAL("12345678"));
     seed("unfinished", (struct script){0}, &t);
 
-    add_head(&t, 1, "GET", "/openapi.json", "");
-    add_head(&t, 3, "GET", "/holdfast-sale.js", "accept-encoding\ngzip\n");
-    add_frame(&t, NGHTTP2_WINDOW_UPDATE, 0, 0, window);
-    add_frame(&t, NGHTTP2_WINDOW_UPDATE, 0, 1, window);
-    add_frame(&t, NGHTTP2_GOAWAY, 0, 0, STR_LITERAL("\0\0\0\0\0\0\0\0"));
+    frames_add_head(&t, 1, "GET", "/openapi.json", "");
+    frames_add_head(&t, 3, "GET", "/holdfast-sale.js", "accept-encoding\ngzip\n");
+    frames_add(&t, NGHTTP2_WINDOW_UPDATE, 0, 0, window);
+    frames_add(&t, NGHTTP2_WINDOW_UPDATE, 0, 1, window);
+    frames_add(&t, NGHTTP2_GOAWAY, 0, 0, STR_LITERAL("\0\0\0\0\0\0\0\0"));
     seed("large", (struct script){.write_size = 100, .drain_size = 30}, &t);
 
-    add_frame(&t, NGHTTP2_SETTINGS, 0, 0, STR_LITERAL("\0\x04\0\0\0\x10")); /* a small window */
-    add_head(&t, 1, "GET", "/v1/sales/s/events", "accept\ntext/event-stream\n");
-    add_head(&t, 3, "GET", "/v1/sales/s/events", "accept\ntext/event-stream\n");
-    add_frame(&t, NGHTTP2_WINDOW_UPDATE, 0, 1, window);
+    frames_add(&t, NGHTTP2_SETTINGS, 0, 0, STR_LITERAL("\0\x04\0\0\0\x10")); /* a small window */
+    frames_add_head(&t, 1, "GET", "/v1/sales/s/events", "accept\ntext/event-stream\n");
+    frames_add_head(&t, 3, "GET", "/v1/sales/s/events", "accept\ntext/event-stream\n");
+    frames_add(&t, NGHTTP2_WINDOW_UPDATE, 0, 1, window);
     add_order(&t, 5, ORDER);
-    add_frame(&t, NGHTTP2_RST_STREAM, 0, 3, cancel);
+    frames_add(&t, NGHTTP2_RST_STREAM, 0, 3, cancel);
     seed("events", (struct script){.record_size = 90}, &t);
 
     for (uint8_t stream = 1; stream < 24; stream += 2) {
-        add_head(&t, stream, "GET", "/v1/skus/A", KEY);
+        frames_add_head(&t, stream, "GET", "/v1/skus/A", KEY);
     }
     seed("too-many", (struct script){.ends = 1, .write_size = 8}, &t);
     text_close(&t);

@@ -34,6 +34,7 @@
 #define TURNS_MAX 100000 /* of one connection: beyond it nothing ends */
 
 uint32_t http_world_commands, http_world_reads;
+bool http_world_delays_replies;
 
 static struct gateway gateway;
 static uv_loop_t loop; /* a name only: memory_uv.c has none */
@@ -321,11 +322,11 @@ static void settle(struct gateway *g)
 {
     unsigned turns = 0;
     for (bool any = true; any;) {
-        any = answer_pending();
+        any = !http_world_delays_replies && answer_pending();
         connections_flush(&g->http);
         any = memory_uv_turn() || any;
         connections_flush(&g->http);
-        any = pending_count > 0 || any;
+        any = (!http_world_delays_replies && pending_count > 0) || any;
         CHECK(++turns < TURNS_MAX);
     }
 }
@@ -427,11 +428,11 @@ static void forget_order_history(struct gateway *g)
     memset(g->orders, 0, sizeof g->orders);
 }
 
-void http_world_run(const struct http_world_input *in, const void *data, size_t size,
-                    struct text *answer)
+struct gateway *http_world_open(void)
 {
     struct gateway *g = &gateway;
-    struct listener *l = &g->listeners[in->admin ? LISTENER_ADMIN : LISTENER_PUBLIC];
+    g->http.draining = false;
+    g->http.drain_since_ms = 0;
     g->request_id_next = 0;
     pace_init(&g->pace, 1, g->workers);
     memset(g->shared->crowd, 0, sizeof *g->shared->crowd);
@@ -443,6 +444,38 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
     log_watch_start(&g->log_watch, g->http.loop);
     sale_events_start(g->sale_events);
     order_history_start(g->order_history);
+    return g;
+}
+
+void http_world_settle(void)
+{
+    settle(&gateway);
+}
+
+void http_world_close(void)
+{
+    struct gateway *g = &gateway;
+    CHECK(pending_count == 0);
+    CHECK(g->waits.heap.count == 0 && g->http.dirty == NULL && g->http.connections == NULL);
+    CHECK(g->http.buffered_size == 0 && g->http.bodies_size == 0);
+    CHECK(http_server_handshakes_waiting(&g->http) == 0);
+    end_handles(g);
+    arena_reset(&arena);
+    forget_order_history(g);
+    if (engine != NULL) {
+        char text[256];
+        CHECK(engine_check(engine, text, sizeof text) == 0);
+        engine_destroy(engine);
+        engine = NULL;
+        forget_cluster(g);
+    }
+}
+
+void http_world_run(const struct http_world_input *in, const void *data, size_t size,
+                    struct text *answer)
+{
+    struct gateway *g = http_world_open();
+    struct listener *l = &g->listeners[in->admin ? LISTENER_ADMIN : LISTENER_PUBLIC];
     memory_uv_tap(answer);
     memory_uv_limit_writes(in->write_size);
     memory_uv_limit_drain(in->drain_size > 0 ? in->drain_size : SIZE_MAX);
@@ -486,20 +519,7 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
         memory_uv_now_ms += HTTP_TICK_MS;
         settle(g);
     }
-    CHECK(pending_count == 0);
-    CHECK(g->waits.heap.count == 0 && g->http.dirty == NULL && g->http.connections == NULL);
-    CHECK(g->http.buffered_size == 0 && g->http.bodies_size == 0);
-    CHECK(http_server_handshakes_waiting(&g->http) == 0);
-    end_handles(g);
-    arena_reset(&arena);
-    forget_order_history(g);
-    if (engine != NULL) {
-        char text[256];
-        CHECK(engine_check(engine, text, sizeof text) == 0);
-        engine_destroy(engine);
-        engine = NULL;
-        forget_cluster(g);
-    }
+    http_world_close();
 }
 
 /* ---- answers ---- */

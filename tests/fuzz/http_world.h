@@ -45,6 +45,17 @@ void http_world_run(const struct http_world_input *in, const void *data, size_t 
 /* How often the state machine was asked in the last run. */
 extern uint32_t http_world_commands, http_world_reads;
 
+/* ---- the parts of a run, for a target that makes its own connections ---- */
+
+/* Starts the gateway. Settings that the caller changes remain for later runs. */
+struct gateway *http_world_open(void);
+/* Runs the loop until nothing more happens without further input or time. */
+void http_world_settle(void);
+/* Checks that no connection, request or charge is left, and stops the gateway. */
+void http_world_close(void);
+/* While this is set, the replies of the state machine do not reach the gateway. */
+extern bool http_world_delays_replies;
+
 /* ---- reading answers ---- */
 
 struct http_answer {

@@ -34,6 +34,7 @@ struct own {
     bool reading, ended;
     struct piece *first, **last;
     struct text written;
+    struct memory_uv_peer *peer; /* may be NULL */
     uv_connect_t *connect;
     uv_connect_cb connect_cb;
     uv_shutdown_t *shutdown;
@@ -50,6 +51,7 @@ static uint64_t timers_order;
 static size_t write_limit = SIZE_MAX, write_left = SIZE_MAX, drain_limit = SIZE_MAX;
 static struct text *tap;
 static bool offered;
+static struct memory_uv_peer *offered_peer;
 
 static struct own *find(const void *handle)
 {
@@ -101,6 +103,12 @@ size_t memory_uv_handles(void)
 void memory_uv_offer(void)
 {
     offered = true;
+}
+
+void memory_uv_offer_peer(struct memory_uv_peer *peer)
+{
+    offered = true;
+    offered_peer = peer;
 }
 
 void memory_uv_connect(uv_tcp_t *listener)
@@ -223,12 +231,26 @@ static bool run_hooks(uv_handle_type type)
     return count > 0 && type == UV_IDLE;
 }
 
-static void put(struct own *o, const char *data, size_t size)
+static bool is_reset(const struct own *o)
 {
+    return o->peer != NULL && o->peer->is_reset;
+}
+
+/* Writes as much as the limit and the peer's window allow, and returns how much that is. */
+static size_t put(struct own *o, const char *data, size_t wanted, size_t limit)
+{
+    size_t size = wanted < limit ? wanted : limit;
+    if (o->peer != NULL) {
+        size = size < o->peer->window ? size : o->peer->window;
+        o->peer->window -= size;
+        o->peer->is_behind = size < wanted;
+        text_append(&o->peer->received, data, size);
+    }
     text_append(&o->written, data, size);
     if (tap != NULL) {
         text_append(tap, data, size);
     }
+    return size;
 }
 
 /* One piece, or as much of it as fits. 0: the end. */
@@ -262,10 +284,10 @@ static void run_read(struct own *o)
         o->read_cb(stream, UV_ENOBUFS, &buffer);
         return;
     }
-    size_t size = take(o, buffer.base, buffer.len);
+    size_t size = is_reset(o) ? 0 : take(o, buffer.base, buffer.len);
     if (size == 0) {
         o->reading = false;
-        o->read_cb(stream, UV_EOF, &buffer);
+        o->read_cb(stream, is_reset(o) ? UV_ECONNRESET : UV_EOF, &buffer);
         return;
     }
     o->read_cb(stream, (ssize_t)size, &buffer);
@@ -275,7 +297,28 @@ ssize_t memory_uv_receive(uv_tcp_t *tcp, void *data, size_t size)
 {
     struct own *o = find(tcp);
     CHECK(!o->closing);
+    if (is_reset(o)) {
+        return -ECONNRESET;
+    }
     return o->first != NULL ? (ssize_t)take(o, data, size) : -EAGAIN;
+}
+
+/* Returns whether the write has made progress. */
+static bool run_write(struct own *o)
+{
+    size_t size = is_reset(o) ? o->write_size : put(o, o->write_data, o->write_size, drain_limit);
+    o->write_size -= size;
+    ((uv_stream_t *)o->handle)->write_queue_size = o->write_size;
+    if (o->write_size > 0) {
+        memmove(o->write_data, o->write_data + size, o->write_size);
+        return size > 0;
+    }
+    uv_write_t *request = o->write;
+    free(o->write_data);
+    o->write = NULL;
+    o->write_data = NULL;
+    o->write_cb(request, is_reset(o) ? UV_ECONNRESET : 0);
+    return true;
 }
 
 static bool run_stream(struct own *o)
@@ -286,30 +329,16 @@ static bool run_stream(struct own *o)
         o->connect_cb(request, 0);
         return true;
     }
-    if (o->write != NULL && o->write_size > drain_limit) {
-        put(o, o->write_data, drain_limit);
-        o->write_size -= drain_limit;
-        memmove(o->write_data, o->write_data + drain_limit, o->write_size);
-        ((uv_stream_t *)o->handle)->write_queue_size = o->write_size;
-        return drain_limit > 0;
-    }
-    if (o->write != NULL) {
-        uv_write_t *request = o->write;
-        put(o, o->write_data, o->write_size);
-        free(o->write_data);
-        o->write = NULL;
-        o->write_data = NULL;
-        ((uv_stream_t *)o->handle)->write_queue_size = 0;
-        o->write_cb(request, 0);
+    if (o->write != NULL && run_write(o)) {
         return true;
     }
-    if (o->shutdown != NULL) {
+    if (o->write == NULL && o->shutdown != NULL) {
         uv_shutdown_t *request = o->shutdown;
         o->shutdown = NULL;
         o->shutdown_cb(request, 0);
         return true;
     }
-    if (o->reading && o->first != NULL) {
+    if (o->reading && (o->first != NULL || is_reset(o))) {
         run_read(o);
         return true;
     }
@@ -478,6 +507,9 @@ void uv_close(uv_handle_t *handle, uv_close_cb cb)
     o->closing = true;
     o->active = o->reading = false;
     o->close_cb = cb;
+    if (o->peer != NULL) {
+        o->peer->tcp = NULL;
+    }
 }
 
 int uv_tcp_init(uv_loop_t *loop, uv_tcp_t *tcp)
@@ -546,10 +578,13 @@ int uv_tcp_getsockname(const uv_tcp_t *tcp, struct sockaddr *name, int *size)
 
 int uv_tcp_getpeername(const uv_tcp_t *tcp, struct sockaddr *name, int *size)
 {
-    (void)find(tcp);
-    (void)name;
-    (void)size;
-    return UV_ENOTCONN;
+    const struct memory_uv_peer *peer = find(tcp)->peer;
+    if (peer == NULL) {
+        return UV_ENOTCONN;
+    }
+    CHECK((size_t)*size <= sizeof peer->address);
+    memcpy(name, &peer->address, (size_t)*size);
+    return 0;
 }
 
 int uv_listen(uv_stream_t *stream, int backlog, uv_connection_cb cb)
@@ -563,11 +598,16 @@ int uv_listen(uv_stream_t *stream, int backlog, uv_connection_cb cb)
 int uv_accept(uv_stream_t *server, uv_stream_t *client)
 {
     (void)server;
-    (void)find(client);
+    struct own *o = find(client);
     if (!offered) {
         return UV_EAGAIN;
     }
     offered = false;
+    if (offered_peer != NULL) {
+        o->peer = offered_peer;
+        o->peer->tcp = (uv_tcp_t *)client;
+        offered_peer = NULL;
+    }
     return 0;
 }
 
@@ -593,14 +633,19 @@ int uv_try_write(uv_stream_t *stream, const uv_buf_t buffers[], unsigned int cou
     struct own *o = find(stream);
     size_t total = 0;
     CHECK(!o->closing);
+    if (is_reset(o)) {
+        return UV_ECONNRESET;
+    }
     if (o->write != NULL || write_left == 0) {
         return UV_EAGAIN;
     }
-    for (unsigned i = 0; i < count && write_left > 0; i++) {
-        size_t size = buffers[i].len < write_left ? buffers[i].len : write_left;
-        put(o, buffers[i].base, size);
+    for (unsigned i = 0; i < count; i++) {
+        size_t size = put(o, buffers[i].base, buffers[i].len, write_left);
         write_left -= write_limit != SIZE_MAX ? size : 0;
         total += size;
+        if (size < buffers[i].len) {
+            return total > 0 ? (int)total : UV_EAGAIN;
+        }
     }
     return (int)total;
 }

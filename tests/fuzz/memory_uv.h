@@ -34,6 +34,20 @@ size_t memory_uv_handles(void);
 void memory_uv_offer(void);
 /* The same, and this listener is told. */
 void memory_uv_connect(uv_tcp_t *listener);
+
+/* The other end of one connection, for tests with several. It must outlive the connection. */
+struct memory_uv_peer {
+    struct sockaddr_storage address;
+    size_t window; /* the bytes that it still takes */
+    bool is_reset; /* reads and writes fail */
+    /* The rest is set by memory_uv.c. */
+    uv_tcp_t *tcp; /* NULL before uv_accept and after uv_close */
+    struct text received;
+    bool is_behind; /* it has not received all bytes of the last write */
+};
+/* As memory_uv_offer, for a connection from this peer. */
+void memory_uv_offer_peer(struct memory_uv_peer *peer);
+
 /* Queues one piece of input; size 0: the end of it. Copies. */
 void memory_uv_give(uv_tcp_t *tcp, const void *data, size_t size);
 /* Of each try: bytes that a write takes at once; SIZE_MAX: all. 0: nothing, until a turn is

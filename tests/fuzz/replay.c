@@ -1,11 +1,11 @@
 /* The driver of a target in builds without libFuzzer: any compiler, any sanitizer, valgrind.
  *
- *     fuzz_NAME FILE|DIRECTORY...    runs each file, of directories each file in them
- *     fuzz_NAME --seeds DIRECTORY    writes the seed corpus
+ *     fuzz_NAME [--mutations N] FILE|DIRECTORY...    runs each file, of directories each file in them
+ *     fuzz_NAME --seeds DIRECTORY                    writes the seed corpus
  *
- * Beside each input itself it runs every prefix of it that is a power of two long and, for small
- * inputs, each with one bit turned: little, but it makes a corpus find more than what it was
- * kept for. */
+ * Beside each input itself it runs every prefix of it that is a power of two long, and up to N copies
+ * with one bit flipped (default 256): little, but it makes a corpus find more than what it was
+ * kept for. With N = 0, it runs only the input itself. */
 #include "tests/fuzz/replay.h"
 
 #include <dirent.h>
@@ -18,9 +18,9 @@
 #include "tests/fuzz/fuzz.h"
 
 #define FILE_SIZE_MAX (16u << 20)
-#define TURNED_MAX    256u /* bits of an input that are turned, spread over it */
 
 static uint64_t files, runs;
+static size_t mutations = 256; /* bits of an input that are flipped, spread over it */
 
 /* Each run gets memory of its own of exactly that size, so that a sanitizer sees the first byte
  * behind. */
@@ -35,6 +35,17 @@ static void run(const uint8_t *data, size_t size, size_t turn)
     LLVMFuzzerTestOneInput(copy, size);
     free(copy);
     runs++;
+}
+
+static void run_mutations(const uint8_t *data, size_t size)
+{
+    for (size_t part = 1; part < size; part *= 2) {
+        run(data, part, SIZE_MAX);
+    }
+    size_t bits = size * 8, step = bits / mutations + 1;
+    for (size_t bit = 0; bit < bits; bit += step) {
+        run(data, size, bit);
+    }
 }
 
 static int run_file(const char *path)
@@ -56,12 +67,8 @@ static int run_file(const char *path)
     }
     files++;
     run(data, size, SIZE_MAX);
-    for (size_t part = 1; part < size; part *= 2) {
-        run(data, part, SIZE_MAX);
-    }
-    size_t bits = size * 8, step = bits / TURNED_MAX + 1;
-    for (size_t bit = 0; bit < bits; bit += step) {
-        run(data, size, bit);
+    if (mutations > 0) {
+        run_mutations(data, size);
     }
     free(data);
     return 0;
@@ -104,11 +111,18 @@ int main(int argc, char **argv)
         fuzz_seeds();
         return 0;
     }
-    if (argc < 2 || argv[1][0] == '-') {
-        fprintf(stderr, "usage: %s FILE|DIRECTORY... | --seeds DIRECTORY\n", argv[0]);
+    int first = 1;
+    char *end = NULL;
+    if (argc > 2 && strcmp(argv[1], "--mutations") == 0) {
+        mutations = strtoul(argv[2], &end, 10);
+        first = 3;
+    }
+    if (argc <= first || argv[first][0] == '-' || (end != NULL && *end != '\0')) {
+        fprintf(stderr, "usage: %s [--mutations N] FILE|DIRECTORY... | --seeds DIRECTORY\n",
+                argv[0]);
         return 2;
     }
-    for (int i = 1; i < argc; i++) {
+    for (int i = first; i < argc; i++) {
         result |= run_path(argv[i]);
     }
     printf("%llu files, %llu runs\n", (unsigned long long)files, (unsigned long long)runs);

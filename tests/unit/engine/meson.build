@@ -1,6 +1,6 @@
 # unit tests of engine/
 engine_test_lib = static_library('engine_test', 'apply.c', 'block_store.c', include_directories: root_inc,
-  dependencies: [engine_dep])
+  c_args: fuzz_untraced_args, dependencies: [engine_dep])
 engine_test_dep = declare_dependency(link_with: engine_test_lib, dependencies: [engine_dep])
 
 # Also what the simulator compares replies with.
