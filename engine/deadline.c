@@ -25,6 +25,7 @@
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale_retire.h"
 #include "engine/sales/stock_report.h"
+#include "engine/state/offers.h"
 #include "engine/turns/turns.h"
 #include "engine/views.h"
 
@@ -32,6 +33,9 @@
  * until PostgreSQL has caught up. Nobody can use them meanwhile. */
 static int64_t rights_due(const struct engine *e)
 {
+    if (e->right_ends.count == 0) {
+        return INT64_MAX;
+    }
     return event_room(e) > e->root->events_max / 2 ? due_heap_first_due(&e->right_ends) : INT64_MAX;
 }
 
@@ -109,6 +113,9 @@ static bool report_one(struct engine *e)
 void deadlines_run(struct engine *e)
 {
     uint32_t max = e->root->expiries_per_batch_max;
+    if (due_heap_first_due(&e->offers.listed) <= e->root->time_ms) {
+        offers_unlist_closed(e);
+    }
     event_trim(e, EVENTS_TRIM_MAX);
     for (uint32_t i = 0; i < max && end_one(e); i++) {
     }

@@ -2,6 +2,7 @@
 engine_sources = files(
   'store/due_heap.c', 'store/hash.c', 'store/map.c', 'store/memory.c', 'store/rank_tree.c', 'store/table.c',
   'state/event_kind.c', 'state/index.c', 'state/layout.c', 'state/state.c', 'state/status.c', 'state/waiting.c',
+  'state/offers.c',
   'sales/denial.c', 'sales/draw.c', 'sales/eligibility.c', 'sales/entry.c', 'sales/line.c', 'sales/line_check.c',
   'sales/parts.c', 'sales/rehearsal.c', 'sales/sale.c', 'sales/sale_command.c', 'sales/sale_history.c', 'sales/sale_page.c',
   'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/user.c',

@@ -14,6 +14,7 @@
 #include "engine/cluster/database.h"
 
 #include "engine/event_queue.h"
+#include "engine/sales/draw.h"
 #include "engine/sales/sale.h"
 #include "engine/state/status.h"
 
@@ -31,7 +32,7 @@ enum result database_set(struct engine *e, const struct command *c, struct reply
     }
     event_trim(e, EVENTS_TRIM_MAX);
     if (none && rule_in_force(e, RULE_DRAW_LIST_IS_STORED)) {
-        for (uint32_t sale = 1; sale <= table_used(e, TABLE_SALE); sale++) {
+        for (uint32_t sale = 0; (sale = draw_next_sale(e, sale)) != 0;) {
             sale_unpark(e, sale); /* nobody will store the list of its draw */
         }
     }

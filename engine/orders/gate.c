@@ -12,6 +12,7 @@
 #include "engine/sales/sale.h"
 #include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
+#include "engine/state/offers.h"
 #include "engine/state/status.h"
 #include "engine/turns/turns.h"
 #include "proto/record/held_back.h"
@@ -314,10 +315,10 @@ static bool sells_the_same(const struct engine *e, uint32_t sale, const struct o
 static bool is_claimed(const struct engine *e, const struct order_request *q, uint32_t part)
 {
     bool is_on_sale = false, could_be_ordered = false;
-    for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
+    struct offers_walk walk = {.part = part};
+    for (uint32_t sale; (sale = offers_next_sale(e, &walk)) != 0;) {
         if (sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED ||
-            sale_is_draft(e, sale) || sale_more_at(e, sale)->rehearsal != 0 ||
-            !sale_offers_part(e, sale, part)) {
+            sale_is_draft(e, sale) || sale_more_at(e, sale)->rehearsal != 0) {
             continue;
         }
         if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale)) {

@@ -19,6 +19,7 @@
 #include "engine/sales/entry.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
+#include "engine/state/index.h"
 #include "engine/turns/turns.h"
 
 #define DRAW_STEP 512 /* entries */
@@ -34,6 +35,7 @@ void draw_schedule(struct engine *e, uint32_t sale)
     } else if (e->draws_due.place[sale] != 0) {
         due_heap_remove(&e->draws_due, sale);
     }
+    indexes_note_draw(e, sale);
 }
 
 /* How many entries of other sales are before those of this one. */
@@ -52,6 +54,12 @@ static uint32_t find_entry(const struct engine *e, uint32_t sale, uint64_t place
 uint32_t draw_size(const struct engine *e, uint32_t sale)
 {
     return others_before(e, sale + 1) - others_before(e, sale);
+}
+
+uint32_t draw_next_sale(const struct engine *e, uint32_t sale)
+{
+    uint32_t member = rank_tree_first(&e->draws, (struct rank_key){.sale = sale + 1}, UINT32_MAX);
+    return e->draws.nodes[member].key.sale;
 }
 
 static void write_id(uint64_t id, char out[static 16])

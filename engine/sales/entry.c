@@ -13,6 +13,7 @@
 #include "engine/sales/entry.h"
 
 #include "engine/sales/sale.h"
+#include "engine/state/index.h"
 #include "engine/state/waiting.h"
 #include "engine/turns/turns.h"
 
@@ -27,6 +28,7 @@ static void draw_remove(struct engine *e, uint32_t member)
 {
     line_entry_edit(e, member)->trees &= (uint8_t)~ENTRY_IN_DRAW;
     rank_tree_remove(&e->draws, member);
+    indexes_note_draw(e, member_at(e, member)->sale);
 }
 
 void entry_set_rank(struct engine *e, uint32_t member, uint64_t rank)

@@ -15,15 +15,11 @@
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
+#include "engine/state/offers.h"
 
 static int64_t smaller(int64_t a, int64_t b)
 {
     return a < b ? a : b;
-}
-
-static bool has_run_out(const struct engine *e, const struct sale *s)
-{
-    return s->closed == 0 && e->root->time_ms >= s->closes_ms;
 }
 
 static bool is_running(const struct engine *e, const struct sale *s)
@@ -32,19 +28,16 @@ static bool is_running(const struct engine *e, const struct sale *s)
 }
 
 /* The functions first_... return a position in the list of a part's additions, or ADDITIONS_MAX if there is no such addition. */
-static uint32_t first_after(const struct engine *e, uint32_t part, uint64_t place, int64_t time_ms)
+static uint32_t first_after(const struct engine *e, uint32_t part, uint32_t earlier)
 {
-    const struct addition *additions = sku_additions_at(e, part)->items;
-    uint32_t i = 0;
-    while (i < ADDITIONS_MAX && (additions[i].place <= place || additions[i].time_ms < time_ms)) {
-        i++;
-    }
-    return i;
+    bool exists = earlier < ADDITIONS_MAX && sku_additions_at(e, part)->items[earlier].place != 0;
+    return exists ? earlier : ADDITIONS_MAX;
 }
 
 static uint32_t first_since_withdrawal(const struct engine *e, uint32_t part)
 {
-    return first_after(e, part, sku_additions_at(e, part)->withdrawn_place, 0);
+    uint64_t place = sku_additions_at(e, part)->withdrawn_place;
+    return first_after(e, part, additions_before(e, part, place, 0));
 }
 
 /* s: the present or the former record of the sale. */
@@ -54,9 +47,7 @@ static uint32_t first_since_closing(const struct engine *e, uint32_t sale, const
     if (is_running(e, s)) {
         return ADDITIONS_MAX;
     }
-    const struct sale_course *course = sale_course_at(e, sale);
-    return first_after(e, part, course->stopped_place,
-                       has_run_out(e, s) ? s->closes_ms : course->stopped_ms);
+    return first_after(e, part, additions_before_closing(e, sale, s, part));
 }
 
 static uint32_t first_since_stop(const struct engine *e, uint32_t sale, uint32_t part)
@@ -92,7 +83,7 @@ void leftover_note_terms(struct engine *e, uint32_t sale, const struct sale *old
             }
         }
     }
-    if (has_run_out(e, old)) {
+    if (sale_has_run_out(e, old)) {
         sale_course_edit(e, sale)->stopped_ms = old->closes_ms;
     } else if (is_running(e, old) && !is_running(e, s)) {
         sale_course_edit(e, sale)->stopped_place = command_place(e);
@@ -111,23 +102,26 @@ int64_t leftover_units(const struct engine *e, uint32_t sale, uint32_t part)
 }
 
 /* Frees the last place of a full list. */
-static void merge_two(const struct engine *e, uint32_t part,
+static void merge_two(struct engine *e, uint32_t part,
                       struct addition additions[static ADDITIONS_MAX])
 {
     bool follows_stop[ADDITIONS_MAX + 1] = {false};
-    for (uint32_t sale = 1; sale <= sale_used(e); sale++) {
-        uint32_t first = sale_offers_part(e, sale, part) ? first_since_stop(e, sale, part)
-                                                         : first_since_withdrawal(e, part);
-        follows_stop[first] = true;
+    struct offers_walk walk = {.part = part};
+    for (uint32_t sale; (sale = offers_next_sale(e, &walk)) != 0;) {
+        follows_stop[first_since_closing(e, sale, sale_at(e, sale), part)] = true;
+    }
+    if (offers_count_sales(e, part) < sale_used(e)) { /* else every withdrawal was undone */
+        follows_stop[first_since_withdrawal(e, part)] = true;
     }
     uint32_t second = ADDITIONS_MAX - 1;
-    while (second > 1 && follows_stop[second]) {
+    while (second > 1 && (follows_stop[second] || offers_closed_before(e, part, second))) {
         second--;
     }
     struct addition *first = &additions[second - 1];
     first->older_units = smaller(first->older_units, additions[second].older_units);
     memmove(&additions[second], &additions[second + 1],
             (ADDITIONS_MAX - 1 - second) * sizeof additions[0]);
+    offers_note_merge(e, part, second);
 }
 
 void leftover_note_offer(struct engine *e, uint32_t sku)

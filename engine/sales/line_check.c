@@ -47,7 +47,7 @@ static const char *check_entry(const struct engine *e, uint32_t member)
         return "an entry waits in no tree, or is in one and does not wait";
     }
     if (ranked &&
-        (!node_is_right(&e->turns, member, x->quantity) ||
+        (!node_is_right(waiting_tree(e, waiting_queue(x->sku, m->sale)), member, x->quantity) ||
          e->turns.nodes[member].key.sku != x->sku || e->turns.nodes[member].key.sale != m->sale ||
          e->turns.nodes[member].key.rank != x->rank)) {
         return "the place of an entry in its line";
@@ -68,7 +68,7 @@ static const char *check_entry(const struct engine *e, uint32_t member)
 static const char *check_sku(const struct engine *e, uint32_t sku)
 {
     const struct sku_more *more = sku_more_at(e, sku);
-    bool waited = waiting_next_sale(e, sku, 0) != 0;
+    bool waited = waiting_next_of_all_sales(e, sku, 0) != 0;
     if (waited != (waiting_next_sku(e, sku, 0) != 0)) {
         return "a part leads to a SKU that nobody waits for";
     }
@@ -96,8 +96,10 @@ const char *line_check(const struct engine *e)
     for (uint32_t i = 1; i <= sale_used(e); i++) {
         counted += sale_line_at(e, i)->waiting;
     }
-    bool adds_up = waiting == counted && waiting == e->turns.nodes[e->turns.root].count &&
-                   drawing == e->draws.nodes[e->draws.root].count;
+    uint32_t in_trees =
+        e->turns.nodes[e->turns.root].count + e->turns.nodes[e->closed_turns.root].count;
+    bool adds_up =
+        waiting == counted && waiting == in_trees && drawing == e->draws.nodes[e->draws.root].count;
     return found == NULL && !adds_up ? "the number of entries" : found;
 }
 

@@ -17,6 +17,7 @@
 #include "engine/sales/sale_history.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
+#include "engine/state/offers.h"
 #include "engine/turns/turns.h"
 
 /* A draw with another time or source begins anew. This must precede define_options, which sets the time. */
@@ -158,7 +159,9 @@ void sale_note_change(struct engine *e, uint32_t sale, const struct sale_terms *
                       const struct command *c, struct str by)
 {
     sale_edit(e, sale)->version++;
+    offers_remove_sale(e, sale, &old->sale);
     leftover_note_terms(e, sale, &old->sale);
+    offers_add_sale(e, sale);
     if (format_in_force(e, 2)) {
         struct sale_more *more = sale_more_edit(e, sale);
         struct str name = by.len > 0 ? by : c->scope;

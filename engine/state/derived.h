@@ -122,6 +122,33 @@ static inline uint64_t sale_orders_left(const struct engine *e, uint32_t sale)
     return s->orders_placed + sale_more_at(e, sale)->orders_cleared - s->orders_in_memory;
 }
 
+static inline bool sale_has_run_out(const struct engine *e, const struct sale *s)
+{
+    return s->closed == 0 && e->root->time_ms >= s->closes_ms;
+}
+
+/* How many of the additions that a part remembers came up to this place in the log, or before this time. */
+static inline uint32_t additions_before(const struct engine *e, uint32_t part, uint64_t place,
+                                        int64_t time_ms)
+{
+    const struct addition *additions = sku_additions_at(e, part)->items;
+    uint32_t i = 0;
+    while (i < ADDITIONS_MAX && additions[i].place != 0 &&
+           (additions[i].place <= place || additions[i].time_ms < time_ms)) {
+        i++;
+    }
+    return i;
+}
+
+/* The same for the moment at which a sale last stopped running. s: its present or former record. */
+static inline uint32_t additions_before_closing(const struct engine *e, uint32_t sale,
+                                                const struct sale *s, uint32_t part)
+{
+    const struct sale_course *course = sale_course_at(e, sale);
+    return additions_before(e, part, course->stopped_place,
+                            sale_has_run_out(e, s) ? s->closes_ms : course->stopped_ms);
+}
+
 /* When a draw goes on by itself; 0: it does not. */
 static inline int64_t draw_due_ms(const struct sale_line *l)
 {

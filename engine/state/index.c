@@ -7,6 +7,7 @@
 #include "engine/state/index.h"
 
 #include "engine/state/derived.h"
+#include "engine/state/offers.h"
 #include "engine/state/waiting.h"
 
 /* clang-format off */
@@ -91,8 +92,10 @@ void indexes_place(struct engine *e, struct memory *first, struct memory *later)
     e->index_memory = (struct engine_memory){e->keys.entries, first->size - begin};
     STATE_QUEUES(QUEUE_PLACE)
     due_heap_share(&e->retiring, &e->pending); /* no order is in both */
+    offers_place(e, later);
     waiting_place(e, later);
     rank_tree_place(&e->draws, later, r->eligibilities_max);
+    rank_tree_place(&e->draw_lists, later, r->sales_max);
 }
 
 /* ---- deriving them, when all records are loaded ---- */
@@ -123,7 +126,31 @@ void entry_place(struct engine *e, uint32_t member)
     }
 }
 
-/* Entries of lines and draws, and sums. */
+static bool has_draw_list(const struct engine *e, uint32_t sale)
+{
+    if (sale_line_at(e, sale)->stage < DRAW_SEALED) {
+        return false;
+    }
+    uint32_t member = rank_tree_first(&e->draws, (struct rank_key){.sale = sale}, UINT32_MAX);
+    return e->draws.nodes[member].key.sale == sale;
+}
+
+static bool is_in_draw_lists(const struct engine *e, uint32_t sale)
+{
+    return e->draw_lists.nodes[sale].count != 0;
+}
+
+void indexes_note_draw(struct engine *e, uint32_t sale)
+{
+    bool has_list = has_draw_list(e, sale);
+    if (has_list && !is_in_draw_lists(e, sale)) {
+        rank_tree_insert(&e->draw_lists, (struct rank_key){.slot = sale}, 1);
+    } else if (!has_list && is_in_draw_lists(e, sale)) {
+        rank_tree_remove(&e->draw_lists, sale);
+    }
+}
+
+/* Offers, then the entries of lines and draws, whose place depends on them, and sums. */
 static void rebuild_rest(struct engine *e)
 {
     e->left_event = e->root->event_first - 1; /* orders leave memory after their events */
@@ -134,11 +161,15 @@ static void rebuild_rest(struct engine *e)
     }
     for (uint32_t i = 1; i <= sale_used(e); i++) {
         e->orders_left += sale_orders_left(e, i);
+        offers_add_sale(e, i);
     }
     for (uint32_t i = 1; i <= member_used(e) && format_in_force(e, 2); i++) {
         if (line_entry_at(e, i)->trees != 0) {
             entry_place(e, i);
         }
+    }
+    for (uint32_t i = 1; i <= sale_used(e); i++) {
+        indexes_note_draw(e, i);
     }
 }
 
@@ -210,5 +241,10 @@ const char *indexes_check(const struct engine *e)
     }
     STATE_MAPS(MAP_CHECK)
     STATE_QUEUES(QUEUE_CHECK)
-    return NULL;
+    for (uint32_t i = 1; i <= sale_used(e); i++) {
+        if (has_draw_list(e, i) != is_in_draw_lists(e, i)) {
+            return "tree of draw lists";
+        }
+    }
+    return offers_are_right(e) ? NULL : "index of offers";
 }

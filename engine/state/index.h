@@ -18,5 +18,7 @@ void indexes_fill(struct engine *e, unsigned part);
 const char *indexes_check(const struct engine *e);
 /* Puts a member's entry of the waiting line into the trees that its record names. */
 void entry_place(struct engine *e, uint32_t member);
+/* Updates `draw_lists` after the stage or the entries of a draw have changed. */
+void indexes_note_draw(struct engine *e, uint32_t sale);
 
 #endif

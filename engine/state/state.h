@@ -40,6 +40,15 @@ struct waited_sku {
     uint32_t next[SKU_PARTS_MAX];
 };
 
+/* The index of offers.c. */
+struct offers {
+    struct due_heap listed; /* sales, by their closing time */
+    struct offered_sku *skus;
+    struct chain_link *use_links, *offer_links;
+    /* By offer: a bit for each part of its SKU that no earlier offer of the sale has. */
+    uint8_t *new_parts;
+};
+
 struct engine {
     struct root *root; /* read freely; written through the edit at the start of each apply */
     /* What memory is laid out for: the limits in force, or larger ones. Only its limits count. */
@@ -65,6 +74,9 @@ struct engine {
     struct due_heap turns_due;      /* SKUs */
     struct due_heap draws_due;      /* sales */
     struct due_heap returned;       /* payments that were returned, the earliest first */
+    struct rank_tree closed_turns;  /* what closed sales had in `turns`: see waiting.c */
+    struct rank_tree draw_lists;    /* sales whose sealed list has entries in memory */
+    struct offers offers;
 
     struct reply
         blank; /* what replies of this batch begin as: copied, which is faster than zeroing */
@@ -135,6 +147,12 @@ static inline bool rule_in_force(const struct engine *e, enum format_rule rule)
 static inline bool has_database(const struct engine *e)
 {
     return scalars_at(e, 0)->no_database == 0;
+}
+
+/* True of every sale that is not closed, and of some that have just closed: see offers.h. */
+static inline bool sale_is_listed(const struct engine *e, uint32_t sale)
+{
+    return e->offers.listed.place[sale] != 0;
 }
 
 /* What schema.h says of a table besides its layout. */

@@ -62,12 +62,7 @@ bool engine_is_on_hold(const struct engine *e)
 
 bool engine_has_waiting_entries(const struct engine *e)
 {
-    for (uint32_t sale = 1; format_in_force(e, 2) && sale <= sale_used(e); sale++) {
-        if (sale_line_at(e, sale)->waiting > 0) {
-            return true;
-        }
-    }
-    return false;
+    return e->turns.root != 0 || e->closed_turns.root != 0;
 }
 
 bool engine_has_database(const struct engine *e)

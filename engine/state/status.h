@@ -47,7 +47,7 @@ bool engine_can_evict_orders(const struct engine *e);
 /* The state was restored from a backup (engine_rebase), and its time has not moved since. The leader acts on it
  * (server/group/hold.h), and the gate for units knows repeated commands by it. */
 bool engine_is_on_hold(const struct engine *e);
-/* Whether anybody waits in the waiting line of any sale. It looks at every sale. */
+/* Whether anybody waits in the waiting line of any sale. */
 bool engine_has_waiting_entries(const struct engine *e);
 /* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */
 const uint8_t *engine_cluster_id(const struct engine *e);

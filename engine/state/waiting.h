@@ -13,12 +13,20 @@ void waiting_remove(struct engine *e, uint32_t member);
 /* The same for a waiting entry of a draw that has no rank yet. Only waiting_units sees it. */
 void waiting_insert_unranked(struct engine *e, uint32_t member);
 void waiting_remove_unranked(struct engine *e, uint32_t member);
+/* For offers.c: the queues for the offers in this record of the sale move to `closed_turns`, or back. */
+void waiting_close_queues(struct engine *e, uint32_t sale, const struct sale *s);
+void waiting_reopen_queues(struct engine *e, uint32_t sale, const struct sale *s);
+/* The tree that has the queue of this position. */
+const struct rank_tree *waiting_tree(const struct engine *e, struct rank_key position);
 
 /* The next SKU after this one that contains the part and has a queue in any sale, in no particular order. 0 begins and
  * ends the sequence. */
 uint32_t waiting_next_sku(const struct engine *e, uint32_t part, uint32_t sku);
-/* Likewise, the next sale that has a queue for the part, from the oldest to the newest. */
+/* Likewise, the next sale that has a queue for the part, from the oldest to the newest. It skips most closed sales, and the
+ * caller must ignore the other closed ones. */
 uint32_t waiting_next_sale(const struct engine *e, uint32_t part, uint32_t sale);
+/* The same with every closed sale. */
+uint32_t waiting_next_of_all_sales(const struct engine *e, uint32_t part, uint32_t sale);
 
 /* The position before all entries of a queue. */
 static inline struct rank_key waiting_queue(uint32_t sku, uint32_t sale)

@@ -90,6 +90,14 @@ void due_heap_put(struct due_heap *h, uint32_t slot, int64_t due)
     set(h, i, due, slot);
 }
 
+void due_heap_move_all(struct due_heap *h, int64_t due)
+{
+    for (uint32_t i = 0; i < h->count; i++) {
+        uint32_t slot = slot_at(h, i);
+        set(h, sift_up(h, i, due, slot), due, slot);
+    }
+}
+
 void due_heap_remove(struct due_heap *h, uint32_t slot)
 {
     CHECK(h->place[slot] != 0 && h->place[slot] <= h->count);

@@ -27,6 +27,8 @@ void due_heap_share(struct due_heap *h, const struct due_heap *other);
 
 /* Puts a slot in, or moves it when it is in. */
 void due_heap_put(struct due_heap *h, uint32_t slot, int64_t due);
+/* Gives all slots that are in the same time. */
+void due_heap_move_all(struct due_heap *h, int64_t due);
 /* Takes a slot out; it must be in. */
 void due_heap_remove(struct due_heap *h, uint32_t slot);
 

@@ -130,6 +130,22 @@ void rank_tree_remove(struct rank_tree *t, uint32_t slot)
     t->nodes[slot] = (struct rank_node){.quantity = 0};
 }
 
+void rank_tree_move(struct rank_tree *t, struct rank_key from, struct rank_key to,
+                    struct rank_tree *target)
+{
+    CHECK(t->nodes == target->nodes);
+    uint32_t first = rank_tree_first(t, from, UINT32_MAX);
+    if (first == 0 || !rank_key_is_before(&t->nodes[first].key, &to)) {
+        return;
+    }
+    uint32_t before, moved, behind;
+    split(t, t->root, &from, &before, &behind);
+    split(t, behind, &to, &moved, &behind);
+    t->root = join(t, before, behind);
+    split(target, target->root, &from, &before, &behind);
+    target->root = join(target, join(target, before, moved), behind);
+}
+
 struct rank_sum rank_tree_before(const struct rank_tree *t, struct rank_key key)
 {
     struct rank_sum sum = {0, 0};

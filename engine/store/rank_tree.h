@@ -40,6 +40,9 @@ void rank_tree_place(struct rank_tree *t, struct memory *m, uint32_t slots_max);
 void rank_tree_insert(struct rank_tree *t, struct rank_key key, uint32_t quantity);
 /* Takes a slot out; it must be in. */
 void rank_tree_remove(struct rank_tree *t, uint32_t slot);
+/* Moves the entries from one key up to another into a tree that shares the nodes and has no entry between these keys. */
+void rank_tree_move(struct rank_tree *t, struct rank_key from, struct rank_key to,
+                    struct rank_tree *target);
 
 /* What is before a key, whether that is in the tree or not. */
 struct rank_sum {

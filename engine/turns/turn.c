@@ -21,6 +21,7 @@
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
+#include "engine/state/offers.h"
 #include "engine/state/waiting.h"
 
 static int64_t smaller(int64_t a, int64_t b)
@@ -300,12 +301,6 @@ static int64_t units_in_older_draw(const struct engine *e, uint32_t part, uint32
     return (int64_t)units * most;
 }
 
-static uint32_t next_draw(const struct engine *e, uint32_t sale)
-{
-    uint32_t member = rank_tree_first(&e->draws, (struct rank_key){.sale = sale + 1}, UINT32_MAX);
-    return e->draws.nodes[member].key.sale;
-}
-
 /* The units of a part that the entries for a SKU in a sale want. Before format 7, one that can be filled makes all count. */
 static int64_t units_in_queue(const struct engine *e, uint32_t part, uint32_t sku, uint32_t sale)
 {
@@ -337,7 +332,8 @@ static int64_t units_in_draw(const struct engine *e, uint32_t part, uint32_t sal
 int64_t turn_units_awaited(const struct engine *e, uint32_t part)
 {
     int64_t units = 0;
-    for (uint32_t sale = 0; (sale = next_draw(e, sale)) != 0;) {
+    struct offers_walk walk = {.part = part};
+    for (uint32_t sale; (sale = offers_next_sale(e, &walk)) != 0;) {
         units += draw_is_pending(e, sale) && !has_ended(e, sale) ? units_in_draw(e, part, sale) : 0;
     }
     for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0;) {

@@ -102,7 +102,7 @@ bool turn_older_is_owed(const struct engine *e, uint32_t sale)
 
 void turn_older_note_holds(struct engine *e, uint32_t part, uint32_t kept_for)
 {
-    for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0;) {
+    for (uint32_t sale = 0; (sale = waiting_next_of_all_sales(e, part, sale)) != 0;) {
         uint32_t first = first_of_sale(e, part, sale, ALL_UNITS);
         const struct entry_hold *h = entry_hold_at(e, first);
         if (first == kept_for && hold_begins(e, part, first)) {
@@ -116,7 +116,7 @@ void turn_older_note_holds(struct engine *e, uint32_t part, uint32_t kept_for)
 
 bool turn_older_hold_is_empty(const struct engine *e, uint32_t part)
 {
-    for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0;) {
+    for (uint32_t sale = 0; (sale = waiting_next_of_all_sales(e, part, sale)) != 0;) {
         const struct entry_hold *h = entry_hold_at(e, first_of_sale(e, part, sale, ALL_UNITS));
         int64_t ends_ms = h->since_ms + (int64_t)sale_settings_at(e, sale)->line_hold_ms;
         if (h->state == HOLD_RUNNING && free_for_sale(e, part, sale) <= 0 &&

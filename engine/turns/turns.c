@@ -137,14 +137,17 @@ void turns_note_draw(struct engine *e, uint32_t sale)
     }
 }
 
+/* The heap has exactly the parts that somebody waits for. */
 void turns_change_rules(struct engine *e)
 {
-    for (uint32_t part = 1; part <= sku_used(e); part++) {
-        if (sku_at(e, part)->waited != 0 && !format_in_force(e, 6)) {
+    for (uint32_t i = 0; i < e->turns_due.count; i++) {
+        uint32_t part = e->turns_due.slot[i];
+        if (!format_in_force(e, 6)) {
             record_kept(e, part, turn_older_find(e, part));
         }
-        look(e, part);
+        sku_more_edit(e, part)->turns_ms = e->root->time_ms;
     }
+    due_heap_move_all(&e->turns_due, e->root->time_ms);
 }
 
 /* ---- looking ---- */

@@ -362,10 +362,11 @@ bool engine_get_draw_list(const struct engine *e, struct str sale, struct draw_l
 
 bool engine_next_draw_list(const struct engine *e, uint32_t cursor, struct draw_list_view *out)
 {
-    uint32_t last = engine_initialized(e) ? table_used(e, TABLE_SALE) : 0;
-    for (uint32_t sale = cursor + 1; sale <= last; sale++) {
-        if (sale_at(e, sale)->members != 0 && view_draw_list(e, sale, out) &&
-            draw_size(e, sale) > 0) {
+    struct rank_key from = {.slot = cursor + 1};
+    for (uint32_t sale;
+         engine_initialized(e) && (sale = rank_tree_first(&e->draw_lists, from, UINT32_MAX)) != 0;
+         from.slot = sale + 1) {
+        if (sale_at(e, sale)->members != 0 && view_draw_list(e, sale, out)) {
             return true;
         }
     }
