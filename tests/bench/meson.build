@@ -29,5 +29,10 @@ test('bench-small-host', find_program('python3'), args: [files('small_host.py'),
 # Two recoveries each of a few hundred and of 2,500 orders. It needs root.
 test('bench-recovery', find_program('python3'), args: [files('recovery.py'), meson.project_build_root(), '--orders', '2500'],
   depends: [holdfastd, holdfast_gateway, holdfastctl, holdfast_bench], suite: 'bench', timeout: 300)
+# No cost of the engine grows with the number of sales or SKUs. It counts instructions, so it runs at full size.
+scale_steps = executable('scale_steps', 'scale/steps.c', 'scale/reads.c', link_with: scenario_lib,
+  dependencies: [engine_dep, engine_test_dep])
+test('bench-scale', find_program('python3'), args: [files('scale/scale.py'), meson.project_build_root()],
+  depends: scale_steps, suite: 'bench', timeout: 300)
 # The chart and the tables of the whole path show the committed results.
 test('bench-figures', find_program('python3'), args: [files('path_report.py'), '--check'], suite: 'tidy')
