@@ -1,5 +1,4 @@
-/* What every refusal of a damaged data directory ends with: one wording, so that it can be searched
- * for in docs/operations/corruption.md. */
+/* Advice that several programs give. Each has one wording, so that it can be searched for in the manual. */
 #ifndef BASE_ADVICE_H
 #define BASE_ADVICE_H
 
@@ -7,5 +6,9 @@
     "Nothing was changed. Run 'holdfastctl node verify DIR' for details, or 'holdfastctl node "    \
     "rebuild DIR' to move this directory aside and refill the node from its peers "                \
     "(docs/operations/corruption.md)"
+
+#define ADVICE_TWO_HISTORIES                                                                       \
+    "PostgreSQL has another history, so the nodes were rolled back or copied. Stop them on every " \
+    "host, and run holdfastctl recover with the backup: docs/operations/rollback.md"
 
 #endif

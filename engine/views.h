@@ -225,6 +225,20 @@ uint64_t engine_events_acked(const struct engine *e, uint32_t shard); /* waterma
 size_t engine_read_events(const struct engine *e, uint64_t sequence, struct event_view *out,
                           size_t max);
 
+/* What identifies an event in all histories of a cluster. Numbers and indexes repeat after a rollback, but not the time. */
+struct event_stamp {
+    uint64_t sequence, index;
+    int64_t time_ms;
+};
+enum event_comparison {
+    EVENT_IS_SAME,
+    EVENT_IS_FORGOTTEN, /* PostgreSQL has acknowledged this number, and the event has left memory */
+    EVENT_IS_FOREIGN,   /* this state has another event under that number, or none yet */
+};
+enum event_comparison engine_compare_event(const struct engine *e, struct event_stamp stamp);
+/* Returns false if the event is not in memory. */
+bool engine_get_event_stamp(const struct engine *e, uint64_t sequence, struct event_stamp *out);
+
 /* ---- the audit log: who did what ---- */
 
 struct audit_texts {

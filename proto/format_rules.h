@@ -25,8 +25,7 @@
     RULE(DRAW_LIST_IS_STORED,       7, "the entries of a draw leave memory without waiting until PostgreSQL has their list") \
     RULE(RESTORE_KEEPS_DECISIONS,   7, "a restore can refuse a late payment or an exchange that was accepted") \
     RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised") \
-    RULE(RECALLED_ORDERS_MAKE_ROOM, 8, "old orders that were loaded from PostgreSQL can keep new orders out of a full cluster") \
-    RULE(LEADERSHIPS_HAVE_IDS,      8, "a rolled-back cluster is recognised only by the numbers and contents of its events")
+    RULE(RECALLED_ORDERS_MAKE_ROOM, 8, "old orders that were loaded from PostgreSQL can keep new orders out of a full cluster")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,

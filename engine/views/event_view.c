@@ -177,3 +177,23 @@ size_t engine_read_events(const struct engine *e, uint64_t sequence, struct even
     }
     return count;
 }
+
+bool engine_get_event_stamp(const struct engine *e, uint64_t sequence, struct event_stamp *out)
+{
+    if (sequence < engine_events_oldest(e) || sequence >= e->root->event_next) {
+        return false;
+    }
+    const struct event *v = event_at(e, event_slot(e, sequence));
+    *out = (struct event_stamp){.sequence = sequence, .index = v->index, .time_ms = v->time_ms};
+    return true;
+}
+
+enum event_comparison engine_compare_event(const struct engine *e, struct event_stamp stamp)
+{
+    struct event_stamp own;
+    if (!engine_get_event_stamp(e, stamp.sequence, &own)) {
+        return stamp.sequence < e->root->event_next ? EVENT_IS_FORGOTTEN : EVENT_IS_FOREIGN;
+    }
+    return own.index == stamp.index && own.time_ms == stamp.time_ms ? EVENT_IS_SAME
+                                                                    : EVENT_IS_FOREIGN;
+}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "proto/command/capacity.h"
 
 #define LAG_MAX_MS 30000 /* PostgreSQL that is further behind needs somebody */
@@ -157,6 +158,15 @@ static void judge_refusals(struct judgement *j, const struct cluster_view *v)
             "run %sholdfastctl cluster resume",
             leader->persister_configured && !is_adopted ? "holdfastctl persist adopt, then " : "");
     }
+    if (leader->two_histories) {
+        add(j, "%s: " ADVICE_TWO_HISTORIES,
+            leader->history_hold ? "the cluster is on hold"
+                                 : "the hold was overruled, and units can be sold twice");
+    }
+    if (leader->unrecorded_strays) {
+        add(j, "PostgreSQL has not yet recorded all changes since the rollback: wait until this "
+               "line is gone before you stop the nodes");
+    }
     judge_disk(j, leader);
     judge_limits(j, leader, true);
 }
@@ -175,7 +185,7 @@ static bool has_majority(const struct cluster_view *v)
 bool cluster_takes_orders(const struct cluster_view *v)
 {
     return v->leader != NULL && has_majority(v) && v->leader->on_hold_since_ms == 0 &&
-           !v->leader->disk_low && !limit_refuses(v->leader);
+           !v->leader->history_hold && !v->leader->disk_low && !limit_refuses(v->leader);
 }
 
 static uint64_t room_of(const struct cluster_member *m, const char *limit)
@@ -359,6 +369,7 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
            : j.problems == 0  ? "healthy"
            : v->leader->on_hold_since_ms != 0
                ? "degraded: on hold after a restore, new orders are refused"
+           : v->leader->history_hold ? "degraded: on hold after a rollback, new orders are refused"
            : v->leader->disk_low
                ? "degraded: the leader's disk is nearly full, new orders are refused"
            : limit_refuses(v->leader) ? "degraded: a limit is reached, new orders are refused"

@@ -585,7 +585,8 @@ NOT_NOW = (
                      "the same key."),
     Problem("ON_HOLD", 503, "Selling has not resumed after a restore", fields=(RETRY_BY_HAND,),
             cause="The cluster was restored from a backup, and an administrator has not [resumed selling](restore-losses.md) "
-                  "yet. The request was not executed. Reads and changes by staff still work.",
+                  "yet. Or its nodes were [rolled back](../operations/rollback.md), for example to a disk snapshot. "
+                  "The request was not executed. Reads and changes by staff still work.",
             solution="Retry after `Retry-After` with the same key. Payment platforms do this automatically."),
     Problem("QUEUE_FULL", 503, "Too many requests are waiting", fields=(RETRY_BY_HAND,),
             cause="The request queue of this gateway or of the leader is full, or the gateway has no "

@@ -32,6 +32,7 @@
 #include "server/group/recalls.h"
 #include "server/group/settings.h"
 #include "server/group/snapshots.h"
+#include "server/group/two_histories.h"
 #include "storage/postgres/reader/archive.h"
 
 /* ---- hooks of the replica ---- */
@@ -57,14 +58,18 @@ static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *dat
     }
     CHECK(batch_open(&batch, data, size) == 0);
     bool ours = submit_queue_expects(g->queue, index, term);
-    bool was_on_hold = engine_is_on_hold(g->engine);
+    bool was_on_hold = hold_is_on(g);
+    int64_t before_ms = engine_time_ms(g->engine);
     engine_apply(g->engine, index, data, size, ours ? submit_queue_reply_cb : NULL, g->queue);
-    bool on_hold = engine_is_on_hold(g->engine); /* then the batch does not tell the time */
-    if (was_on_hold && !on_hold) {
+    bool tells_time = batch.leader_time_ms > before_ms; /* never during a hold */
+    bool fresh = tells_time && term == g->term && g->role != REPLICA_LEADER && g->leader_id != 0;
+    if (fresh || (ours && tells_time)) {
+        two_histories_note_selling(g->histories);
+    }
+    if (was_on_hold && !hold_is_on(g)) {
         log_info("the hold after the restore has ended: orders are accepted");
         hold_update_queue(g);
     }
-    bool fresh = term == g->term && g->role != REPLICA_LEADER && g->leader_id != 0 && !on_hold;
     g->host.clock->heard(g->host.clock_ctx, batch.leader_time_ms, fresh, begun_ns);
     g->applied_index = index;
     g->applied_bytes += size;
@@ -76,6 +81,7 @@ static void start_leading(struct group *g)
 {
     g->host.clock->lead(g->host.clock_ctx, engine_time_ms(g->engine));
     persist_driver_lead(g->persist, g->term);
+    two_histories_lead(g->histories);
     beginning_reset(g->beginning);
     if (engine_is_on_hold(g->engine)) {
         log_warn("this cluster was restored from a backup and accepts no orders until its losses "
@@ -101,6 +107,7 @@ static void role_changed_hook(void *ctx, enum replica_role role, bool ready, uin
     g->leader_id = leader_id;
     if (led && !same_leadership) {
         g->host.clock->follow(g->host.clock_ctx);
+        two_histories_follow(g->histories);
         if (g->persist != NULL) {
             persist_driver_follow(g->persist);
         }
@@ -344,7 +351,7 @@ static void let_time_pass(struct group *g)
         return;
     }
     uint64_t idle_ms = uv_now(g->loop) - g->idle_batch_ms;
-    if (engine_is_on_hold(g->engine)
+    if (hold_is_on(g)
             ? hold_wants_idle_batch(g, idle_ms)
             : engine_next_due_ms(g->engine) <= now_cb(g) || idle_ms >= NODE_IDLE_BATCH_MS) {
         submit_queue_tick(g->queue);
@@ -357,7 +364,9 @@ void group_turn(struct group *g, bool draining)
         return;
     }
     /* Nothing is stamped before it is known from where time goes on. */
-    bool serves = g->role == REPLICA_LEADER && g->ready && g->host.clock->ready(g->host.clock_ctx);
+    bool serves = g->role == REPLICA_LEADER && g->ready &&
+                  g->host.clock->ready(g->host.clock_ctx) &&
+                  !two_histories_is_undecided(g->histories);
     if (serves && !engine_initialized(g->engine)) {
         serves = beginning_turn(
             g->beginning, uv_now(g->loop)); /* what clients send waits behind the first entry */
@@ -398,6 +407,7 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
     members_tick(g->members, now_ms);
     settings_tick(g->settings, now_ms);
     if (!g->ended) {
+        two_histories_tick(g->histories, now_ms);
         audit_copy_tick(g->audit_copy, now_ms);
         draw_copy_tick(g->draw_copy, now_ms);
         schema_watch_tick(&g->schema_watch, g, now_ms);
@@ -441,6 +451,7 @@ struct group *group_create(uv_loop_t *loop, const struct group_config *config,
     g->members = members_create(g);
     g->settings = settings_create(g);
     g->beginning = beginning_create(g);
+    g->histories = two_histories_create(g);
     CHECK(fine_timer_init(&g->pace, loop) == 0);
     return g;
 }
@@ -525,6 +536,7 @@ static void handle_closed_cb(uv_handle_t *handle)
     audit_copy_destroy(g->audit_copy);
     draw_copy_destroy(g->draw_copy);
     beginning_destroy(g->beginning);
+    two_histories_destroy(g->histories);
     free(g);
     closed(ctx);
 }

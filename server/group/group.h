@@ -84,6 +84,7 @@ struct snapshots;
 struct backup_source;
 struct members;
 struct settings;
+struct two_histories;
 struct beginning;
 struct installs;
 struct chunk_source;
@@ -105,6 +106,9 @@ struct group {
     uint64_t transfer_ms;        /* when it was last tried to give leadership away */
     bool removed;                /* this node is no member any more */
     uint64_t hold_released_term; /* hold.c's own: the term in which this leader may end the hold */
+    bool has_history_hold;       /* two_histories.c's own: this leader keeps the cluster on hold */
+    bool
+        doubts_database; /* likewise: the first server is not known to have this cluster's history */
 
     struct submit_queue *queue;
     struct persist_driver *persist;
@@ -124,6 +128,7 @@ struct group {
     struct members *members;
     struct settings *settings;
     struct beginning *beginning;
+    struct two_histories *histories;
 
     /* group.c's own */
     bool ended;             /* group_end was called */
@@ -165,6 +170,7 @@ int group_join(struct group *g, struct group_state *state);
  *     read_requests       reads whose time is over
  *     members             the change of the membership under way
  *     settings            the same for settings of the cluster
+ *     two_histories       whether PostgreSQL has another history of this cluster
  *     audit_copy          new entries of the audit log go to PostgreSQL
  *     draw_copy           so do the sealed lists of draws
  *     schema_watch        whether PostgreSQL has the migrations of the data format

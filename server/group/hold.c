@@ -13,9 +13,21 @@ static bool is_from_list_of_losses(const struct command *c)
     return str_equal(c->scope, STR_LITERAL("k:ctl")) && held_back_has_prefix(c->key);
 }
 
+bool hold_is_on(const struct group *g)
+{
+    return g->has_history_hold || engine_is_on_hold(g->engine);
+}
+
+void hold_begin(struct group *g)
+{
+    g->hold_released_term = 0;
+    submit_queue_fail(g->queue);
+    hold_update_queue(g);
+}
+
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
 {
-    if (!engine_is_on_hold(g->engine)) {
+    if (!hold_is_on(g)) {
         return true;
     }
     bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||
@@ -25,18 +37,18 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
     return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
 }
 
-static bool is_released(const struct group *g)
+bool hold_is_released(const struct group *g)
 {
     return g->hold_released_term != 0 && g->hold_released_term == g->term;
 }
 
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)
 {
-    if (!engine_is_on_hold(g->engine)) {
+    if (!hold_is_on(g)) {
         return now_ms;
     }
     int64_t held_ms = engine_time_ms(g->engine);
-    if (!is_released(g)) {
+    if (!hold_is_released(g)) {
         return held_ms;
     }
     return now_ms > held_ms ? now_ms : held_ms + 1;
@@ -46,7 +58,7 @@ void hold_update_queue(struct group *g)
 {
     uint8_t filler[SUBMIT_FILLER_SIZE_MAX];
     size_t size = 0;
-    if (engine_is_on_hold(g->engine) && engine_has_waiting_entries(g->engine)) {
+    if (hold_is_on(g) && engine_has_waiting_entries(g->engine)) {
         /* Waiting lines exist since format 2, so asking for that format changes nothing. */
         const struct command c = {.kind = COMMAND_FORMAT_RAISE, .format_raise = {.format = 2}};
         size = command_encode(&c, filler, sizeof filler);

@@ -27,8 +27,9 @@ struct feed { /* of one server */
     bool look;             /* whether it lacks something that it had acknowledged */
     bool held[SHARDS_MAX]; /* shards that lie there, as it said last in this lead */
     bool loss_noted;       /* the persister was told of a loss since writing began */
-    struct feed *rival;    /* says that it has one of them, too; NULL: none */
-    uint32_t disputed;     /* that shard */
+    enum { NOT_COMPARED, OWN_HISTORY, OTHER_HISTORY } verdict; /* the last one in this lead */
+    struct feed *rival; /* says that it has one of them, too; NULL: none */
+    uint32_t disputed;  /* that shard */
 };
 
 struct persist_driver {
@@ -39,9 +40,10 @@ struct persist_driver {
     void *propose_ctx;
     struct persister *persisters[SERVERS_MAX];
     struct feed feeds[SERVERS_MAX];
-    size_t count;       /* of persisters; 0 until started */
-    bool leading, told; /* told: the persisters know that we lead */
-    bool keeps;         /* and that the engine keeps events that were acknowledged */
+    size_t count;                /* of persisters; 0 until started */
+    bool leading, told;          /* told: the persisters know that we lead */
+    bool keeps;                  /* and that the engine keeps events that were acknowledged */
+    const struct engine *engine; /* of the last step; valid while leading and told */
     uint64_t term;
     uint32_t shards;
     /* Highest watermark in PostgreSQL of each shard, and when it was last proposed. */
@@ -144,9 +146,25 @@ static void acked_cb(void *ctx, const struct command_ack *acks, size_t count)
     }
 }
 
+/* A ready leader has applied everything that earlier leaders wrote, and it keeps every event that is not acknowledged. */
+static bool is_own_cb(void *ctx, const struct persister_witness *witness)
+{
+    struct feed *feed = ctx;
+    const struct persist_driver *d = feed->driver;
+    uint64_t last = engine_events_next(d->engine) - 1;
+    enum event_comparison newest = engine_compare_event(d->engine, witness->newest);
+    bool is_own = witness->sequence <= last && newest != EVENT_IS_FOREIGN;
+    feed->verdict = is_own ? OWN_HISTORY : OTHER_HISTORY;
+    if (newest == EVENT_IS_SAME && witness->newest.sequence == witness->sequence) {
+        /* A backup may have rolled the database beyond what was offered to it. */
+        persister_set_ceiling(d->persisters[feed - d->feeds], last);
+    }
+    return is_own;
+}
+
 int persist_driver_start(struct persist_driver *d, uint32_t shards)
 {
-    static const struct persister_callbacks callbacks = {want_cb, acked_cb, opened_cb};
+    static const struct persister_callbacks callbacks = {want_cb, acked_cb, opened_cb, is_own_cb};
     struct persister_config config = {.loop = d->loop,
                                       .shards = shards,
                                       .connect_backoff_min_ms = CONNECT_BACKOFF_MIN_MS,
@@ -266,6 +284,11 @@ static void offer(struct persist_driver *d, struct engine *e)
 {
     d->views_count = 0;
     for (size_t i = 0; i < d->count; i++) {
+        if (d->feeds[i].verdict == OTHER_HISTORY) {
+            return; /* the other servers must not get a part of this one */
+        }
+    }
+    for (size_t i = 0; i < d->count; i++) {
         struct feed *feed = &d->feeds[i];
         if (feed->want == 0 || is_disputed(d, feed) || !is_believed(d, e, feed)) {
             continue;
@@ -340,6 +363,7 @@ void persist_driver_step(struct persist_driver *d, struct engine *e, uint64_t no
             "(holdfastctl cluster database). Remove postgres-url from the configuration");
         return;
     }
+    d->engine = e;
     bool keeps = engine_format(e) >= 3;
     if (!d->told || d->keeps != keeps) {
         set_ceiling(d, e);
@@ -368,6 +392,37 @@ bool persist_driver_get_status(const struct persist_driver *d, size_t server,
             feed->disputed, d->servers->items[feed->rival - d->feeds].name);
     }
     return true;
+}
+
+bool persist_driver_has_compared(const struct persist_driver *d, size_t server)
+{
+    return d->feeds[server].verdict == OWN_HISTORY;
+}
+
+static enum persist_history find_history(const struct persist_driver *d, size_t server)
+{
+    struct persister_status status;
+    if (!d->told) {
+        return PERSIST_HISTORY_PENDING;
+    }
+    persister_get_status(d->persisters[server], &status);
+    if (status.ahead || status.fenced) {
+        return PERSIST_HISTORY_OTHER;
+    }
+    if (persist_driver_has_compared(d, server)) {
+        return PERSIST_HISTORY_SAME;
+    }
+    return status.error[0] != '\0' ? PERSIST_HISTORY_UNKNOWN : PERSIST_HISTORY_PENDING;
+}
+
+enum persist_history persist_driver_history(const struct persist_driver *d, const struct engine *e)
+{
+    enum persist_history all = PERSIST_HISTORY_SAME;
+    for (size_t i = 0; i < d->servers->count && engine_has_database(e); i++) {
+        enum persist_history one = find_history(d, i);
+        all = one > all ? one : all;
+    }
+    return all;
 }
 
 bool persist_driver_is_away(const struct persist_driver *d)

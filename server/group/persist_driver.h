@@ -24,6 +24,14 @@ struct engine;
 #define PERSIST_ACK_RETRY_MS 1000
 #define PERSIST_SETTLE_MS    3000 /* for so long a shard that moves may seem to lie nowhere */
 
+/* What the servers have shown in this leadership. A later value outweighs an earlier one. */
+enum persist_history {
+    PERSIST_HISTORY_SAME,    /* this cluster's own history, or it has no database */
+    PERSIST_HISTORY_UNKNOWN, /* a server could not be compared */
+    PERSIST_HISTORY_PENDING, /* the first attempt at a server is under way */
+    PERSIST_HISTORY_OTHER,   /* events or a later leader that this node does not know of */
+};
+
 struct persist_driver;
 /* servers: lent for the driver's life. None: there is no persister; the other functions do nothing
  * then. */
@@ -35,8 +43,11 @@ bool persist_driver_configured(const struct persist_driver *d);
 int persist_driver_start(struct persist_driver *d, uint32_t shards);
 void persist_driver_lead(struct persist_driver *d, uint64_t term);
 void persist_driver_follow(struct persist_driver *d);
-/* Each iteration of the loop, with the engine as it is now. */
+/* Each iteration of the loop, with the engine as it is now. It is borrowed for as long as this node leads. */
 void persist_driver_step(struct persist_driver *d, struct engine *e, uint64_t now_ms);
+enum persist_history persist_driver_history(const struct persist_driver *d, const struct engine *e);
+/* Whether this leader has found its own history on that server. */
+bool persist_driver_has_compared(const struct persist_driver *d, size_t server);
 /* Events that the servers had lost, and that were written again since this node runs; 0 when the last loss is a day ago. */
 uint64_t persist_driver_rewritten_lately(const struct persist_driver *d);
 /* Whether this node leads, and a server has lost data since an operator last checked the sinks. */

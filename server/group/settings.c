@@ -121,7 +121,7 @@ static bool ends_hold(const struct command *c)
 static bool is_in_force(const struct group *g, const struct command *c)
 {
     if (ends_hold(c)) {
-        return !engine_is_on_hold(g->engine);
+        return !hold_is_on(g);
     }
     return c->kind == COMMAND_FORMAT_RAISE ? group_format(g) >= c->format_raise.format
                                            : engine_has_database(g->engine) != c->database_set.none;
@@ -212,6 +212,9 @@ void settings_request(struct settings *r, struct requester *from, const Holdfast
     if (raise
             ? refuse_format(r, c.format_raise.format, message, sizeof message)
             : !ends_hold(&c) && refuse_database(r, c.database_set.none, message, sizeof message)) {
+        status = HOLDFAST__STATUS__STATUS_REFUSED;
+    } else if (ends_hold(&c) && g->has_history_hold && !request->cluster_resume->overrule) {
+        snprintf(message, sizeof message, "PostgreSQL has another history of this cluster");
         status = HOLDFAST__STATUS__STATUS_REFUSED;
     } else if (r->requester != NULL) {
         status = HOLDFAST__STATUS__STATUS_BUSY;

@@ -18,9 +18,11 @@
 #include "server/clock/clock_watch.h"
 #include "server/group/backup_source.h"
 #include "server/group/chunk_source.h"
+#include "server/group/hold.h"
 #include "server/group/install.h"
 #include "server/group/reads/read_requests.h"
 #include "server/group/recalls.h"
+#include "server/group/two_histories.h"
 #include "server/health/disk_guard.h"
 #include "server/health/health.h"
 #include "server/health/leader_guard.h"
@@ -150,6 +152,7 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->format = (uint32_t)engine_format(g->engine);
     m->no_database = !engine_has_database(g->engine);
     m->on_hold_since_ms = engine_is_on_hold(g->engine) ? engine_time_ms(g->engine) : 0;
+    two_histories_put_status(g->histories, m);
     m->format_raised_index = engine_last_raise(g->engine).index;
     m->format_raised_ms = engine_last_raise(g->engine).time_ms;
     limits_report_fill(g->engine, m, arena);
@@ -255,9 +258,10 @@ static void write_engine(const struct group *g, struct text *t)
         snprintf(labels, sizeof labels, "result=\"%s\"", result_code((enum result)r));
         metrics_sample_u64(t, "holdfast_orders_total", labels, s.results[r]);
     }
-    gauge(t, "holdfast_on_hold",
-          "1 while a cluster that was restored from a backup has not resumed selling.",
-          engine_is_on_hold(g->engine));
+    gauge(
+        t, "holdfast_on_hold",
+        "1 while a cluster that was restored from a backup or rolled back has not resumed selling.",
+        hold_is_on(g));
     gauge(t, "holdfast_orders", "Orders in memory.", s.orders);
     gauge(t, "holdfast_reservations_active", "Orders awaiting payment.", s.orders_pending);
     counter(t, "holdfast_reservations_expired_total", "Reservations that expired unpaid.",

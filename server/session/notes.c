@@ -149,6 +149,9 @@ static uint8_t describe(const struct node *n, const Holdfast__Request *r, char *
             clock_format_rfc3339(engine_time_ms(n->group->engine), time);
             action = AUDIT_CLUSTER_RESUME;
             snprintf(about, size, "restored backup of %s", time);
+        } else if (n->group->has_history_hold) {
+            action = AUDIT_CLUSTER_RESUME;
+            snprintf(about, size, "despite two histories");
         }
         break;
     case HOLDFAST__REQUEST__BODY_DATABASE_SET:

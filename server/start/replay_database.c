@@ -12,6 +12,7 @@
 #include "storage/postgres/writer/audit_writer.h"
 #include "storage/postgres/writer/draw_writer.h"
 #include "storage/postgres/writer/persister.h"
+#include "storage/postgres/writer/stray_writer.h"
 
 #define OFFER_EVENTS_MAX   256
 #define AUDIT_BACKLOG_MAX  32 /* entries that may wait in the engine, which keeps only the newest */
@@ -313,5 +314,30 @@ int replay_database_run(const struct backup_folder *folder, uint64_t index,
     draw_writer_destroy(roll->draws);
     replay_close(roll->replay);
     free(roll);
+    return result;
+}
+
+int replay_database_record_strays(const char *snapshot, const struct postgres_servers *servers,
+                                  char error[static BACKUP_ERROR_SIZE])
+{
+    struct snapshot_header header;
+    struct engine *e;
+    if (snapshot_load(snapshot, &header, NULL, &e, error) < 0) {
+        return -1;
+    }
+    int result = 0;
+    for (size_t i = 0; i < servers->count && result == 0; i++) {
+        struct stray_writer *writer = stray_writer_create(servers->items[i].url);
+        enum stray_progress progress;
+        while ((progress = stray_writer_tick(writer, e, clock_monotonic_ms())) == STRAYS_RUNNING) {
+            uv_sleep(1);
+        }
+        if (progress == STRAYS_FAILED) {
+            result = backup_fail(error, "PostgreSQL (%s): %s", servers->items[i].name,
+                                 stray_writer_error(writer));
+        }
+        stray_writer_destroy(writer);
+    }
+    engine_destroy(e);
     return result;
 }

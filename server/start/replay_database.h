@@ -30,4 +30,9 @@ int replay_database_run(const struct backup_folder *folder, uint64_t index,
                         const struct replay_database *database, struct text *warnings,
                         char error[static BACKUP_ERROR_SIZE]);
 
+/* Records the events of a snapshot file that the servers lack as strays (storage/postgres/writer/stray_writer.h). Blocks.
+ * Returns 0 or -1. */
+int replay_database_record_strays(const char *snapshot, const struct postgres_servers *servers,
+                                  char error[static BACKUP_ERROR_SIZE]);
+
 #endif

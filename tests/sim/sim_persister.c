@@ -331,6 +331,16 @@ bool sim_persister_is_own(const struct sim_event *e)
     return e->kind == SIM_PERSISTER && (e->a == PERSISTER_STEP || e->a == PERSISTER_DELIVERY);
 }
 
+/* No simulated fault rolls the nodes back, so this finding would stop a healthy cluster. */
+static void check_one_history(struct sim_node *n)
+{
+    struct persister_status status;
+    if (n->sim->options.database_guards_off == 0 &&
+        persist_driver_get_status(n->persister->driver, 0, &status) && status.ahead) {
+        sim_violation(n->sim, "a leader takes its database for another history: %s", status.error);
+    }
+}
+
 void sim_persister_event(struct sim_node *n, const struct sim_event *e)
 {
     struct sim_persister *p = n->persister;
@@ -354,6 +364,7 @@ void sim_persister_event(struct sim_node *n, const struct sim_event *e)
         if (engine_initialized(engine_of(n))) {
             CHECK(persist_driver_start(p->driver, engine_shards(engine_of(n))) == 0);
         }
+        check_one_history(n);
         break;
     }
 }

@@ -324,6 +324,31 @@ static enum sim_outcome select_watermarks(struct sim_session *x, const char *sql
     return STATEMENT_DONE;
 }
 
+static enum sim_outcome select_witness(struct sim_session *x)
+{
+    const struct sim_rows *rows = &x->db->rows;
+    uint64_t term = 0, sequence = 0;
+    for (uint32_t i = 0; i < SIM_SHARDS_MAX; i++) {
+        const struct sim_watermark *w = &rows->watermarks[i];
+        term = w->term > term ? w->term : term;
+        sequence = w->sequence > sequence ? w->sequence : sequence;
+    }
+    const struct sim_row *newest = NULL;
+    for (uint64_t at = sequence; at > 0 && newest == NULL; at--) {
+        newest = sim_rows_find(rows, ROW_OUTBOX, at);
+    }
+    answer_begin(x, newest != NULL ? 5 : 2);
+    answer_number(x, term);
+    answer_number(x, sequence);
+    if (newest != NULL) {
+        answer_number(x, newest->outbox.sequence);
+        answer_number(x, newest->outbox.index);
+        answer_number(x, (uint64_t)(newest->outbox.created / 1000 + EPOCH_2000_MS));
+    }
+    x->building.rows = 1;
+    return STATEMENT_DONE;
+}
+
 static enum sim_outcome run_evict(struct sim_session *x, const char *sql)
 {
     const char *at = strstr(sql, "term > ");
@@ -418,6 +443,8 @@ enum sim_outcome sim_statement_run(struct sim_session *x, const char *sql, size_
                starts(sql, "SELECT 1 FROM holdfast.cluster WHERE sinks_suspect_since ")) {
         answer_begin(x, 1); /* No row: the simulated database has no sinks. */
         return STATEMENT_DONE;
+    } else if (starts(sql, "SELECT w.term, w.sequence, x.sequence, x.log_index, ")) {
+        return select_witness(x);
     } else if (starts(sql, "SELECT count(*) FROM holdfast.watermark WHERE shard < ")) {
         return select_watermarks(x, sql, true);
     } else if (starts(sql, "SELECT shard, sequence, log_index FROM holdfast.watermark "

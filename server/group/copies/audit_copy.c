@@ -106,7 +106,8 @@ void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
         c->progress_ms = now_ms;
     }
     c->is_advancing = now_ms < c->advanced_ms + AUDIT_COPY_PATIENCE_MS;
-    if (ready && (now_ms >= c->next_ms || waiting >= ARRAY_COUNT(entries))) {
+    if (ready && !c->group->doubts_database &&
+        (now_ms >= c->next_ms || waiting >= ARRAY_COUNT(entries))) {
         size_t count = engine_read_audit_log_after(e, copied, entries, ARRAY_COUNT(entries));
         audit_writer_put(c->writer, entries, count, now_ms);
         c->next_ms = count < ARRAY_COUNT(entries) ? now_ms + AUDIT_COPY_MS : now_ms;

@@ -16,6 +16,7 @@ enum kind { KIND_ORDER, KIND_LIST, KINDS };
 static const uint32_t questions_max[KINDS] = {ARCHIVE_QUESTIONS_MAX, ARCHIVE_LISTS_MAX};
 
 struct archive {
+    const char *refusal; /* see archive_refuse */
     uv_async_t async;
     struct archive_reader *readers[SERVERS_MAX][KINDS];
     size_t servers;
@@ -194,12 +195,13 @@ static void ask(struct archive *a, const struct archive_question *question, bool
     f->reference.ptr = request->question.texts + f->sale.len + f->user.len;
 
     enum kind kind = kind_of(request);
-    if (a->questions[kind]++ < questions_max[kind] * a->servers) {
+    if (a->questions[kind]++ < questions_max[kind] * a->servers && a->refusal == NULL) {
         archive_reader_put(a->readers[server][kind], request);
         return;
     }
     request->of_shard = false; /* the others are not asked instead */
-    request->answer = archive_answer_away("too many queries are waiting for PostgreSQL");
+    request->answer = archive_answer_away(
+        a->refusal != NULL ? a->refusal : "too many queries are waiting for PostgreSQL");
     request->next = a->refused;
     a->refused = request;
     CHECK(uv_async_send(&a->async) == 0);
@@ -275,6 +277,11 @@ void archive_list_history(struct archive *a, const struct archive_history *histo
     } else {
         ask_shard(a, &question, history->shard, cb, ctx);
     }
+}
+
+void archive_refuse(struct archive *a, const char *reason)
+{
+    a->refusal = reason;
 }
 
 void archive_write_metrics(const struct archive *a, struct text *t)

@@ -140,4 +140,7 @@ void archive_write_metrics(const struct archive *a, struct text *t);
  * loop. */
 void archive_destroy(struct archive *a, void (*done)(void *ctx), void *ctx);
 
+/* Answers all further questions with ARCHIVE_AWAY and this reason, which is borrowed. NULL ends that. */
+void archive_refuse(struct archive *a, const char *reason);
+
 #endif

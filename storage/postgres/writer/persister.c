@@ -72,6 +72,10 @@ static void take_news(void *ctx)
     if (p->destroying) {
         return;
     }
+    if (news.question != 0) {
+        worker_answer(p->worker, news.question,
+                      p->callbacks.is_own == NULL || p->callbacks.is_own(p->ctx, &news.witness));
+    }
     p->stream = news.stream;
     if (news.opened) {
         p->next_sequence = news.wanted;

@@ -53,6 +53,12 @@ struct persister_config {
     uint64_t connect_backoff_min_ms, connect_backoff_max_ms; /* 100, 5000 */
 };
 
+/* Where the history in a database ends. */
+struct persister_witness {
+    uint64_t sequence;         /* the highest watermark */
+    struct event_stamp newest; /* of the outbox; zero if that is empty */
+};
+
 struct command_ack;
 struct persister_callbacks {
     /* The events from this sequence on are wanted (after lead, reconnect, or when room was made).
@@ -67,6 +73,9 @@ struct persister_callbacks {
     /* Writing begins, before the first want: for each shard its watermark there, or SHARD_ELSEWHERE. Lent until
      * return. NULL: nobody wants to know. */
     void (*opened)(void *ctx, const uint64_t *watermarks);
+    /* Whether this is the cluster's own history. Each connection asks before it takes the fence, so that a copy of a cluster
+     * cannot lock the original out. NULL: it is. */
+    bool (*is_own)(void *ctx, const struct persister_witness *witness);
 };
 
 struct persister;
@@ -107,6 +116,7 @@ struct persister_leaving {
 
 struct persister_status {
     bool leading, connected, fenced;
+    bool ahead;                  /* the database has events that this cluster lacks */
     char error[256];             /* the last one, "" after a success */
     uint64_t next_sequence;      /* wanted next */
     uint64_t persisted_sequence; /* all up to here are committed */

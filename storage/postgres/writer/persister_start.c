@@ -28,6 +28,14 @@ static const char session_sql[] =
     "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 3; SET tcp_keepalives_count = 3;"
     "SET tcp_user_timeout = 15000";
 
+/* One statement, so that the term and the events are of the same moment. */
+static const char witness_sql[] =
+    "SELECT w.term, w.sequence, x.sequence, x.log_index, (extract(epoch FROM x.created_at) * "
+    "1000)::bigint"
+    " FROM (SELECT max(term) AS term, max(sequence) AS sequence FROM holdfast.watermark) w"
+    " LEFT JOIN (SELECT sequence, log_index, created_at FROM holdfast.outbox"
+    " ORDER BY sequence DESC LIMIT 1) x ON true";
+
 static struct lane *first_lane(struct stream *s)
 {
     return &s->runs[0].lane;
@@ -59,6 +67,9 @@ static void send_step(struct stream *s, enum start_step step, uint64_t now_ms)
                      "', %u) ON CONFLICT DO NOTHING;"
                      "SELECT replace(cluster_id::text, '-', ''), shards FROM holdfast.cluster",
                      s->shards);
+        break;
+    case START_WITNESS:
+        text_appendf(sql, "%s", witness_sql);
         break;
     case START_COUNT:
         text_appendf(sql, "SELECT count(*) FROM holdfast.watermark WHERE shard < %u", s->shards);
@@ -101,6 +112,7 @@ static void send_step(struct stream *s, enum start_step step, uint64_t now_ms)
                      s->shards);
         break;
     case START_CONNECT:
+    case START_VERDICT:
     case START_OTHERS:
         CHECK_UNREACHABLE();
     }
@@ -147,6 +159,40 @@ static bool check_cluster(struct stream *s)
         return false;
     }
     return true;
+}
+
+void stream_fail_ahead(struct stream *s, uint64_t sequence)
+{
+    char error[sizeof s->error];
+    snprintf(error, sizeof error,
+             PERSISTER_AHEAD ": it has event %" PRIu64
+                             ", which this cluster never wrote. " PERSISTER_REFOUNDED,
+             sequence);
+    stream_fail(s, error);
+    s->ahead = true;
+}
+
+void stream_take_verdict(struct stream *s, bool is_own, uint64_t now_ms)
+{
+    if (is_own) {
+        send_step(s, s->place == PERSISTER_FURTHER ? START_FENCE : START_COUNT, now_ms);
+    } else {
+        stream_fail_ahead(s, s->witness.sequence);
+    }
+}
+
+static void read_witness(struct stream *s, uint64_t now_ms)
+{
+    const struct lane *lane = first_lane(s);
+    s->witness = (struct persister_witness){.sequence = number(lane, 0, 1),
+                                            .newest = {.sequence = number(lane, 0, 2),
+                                                       .index = number(lane, 0, 3),
+                                                       .time_ms = (int64_t)number(lane, 0, 4)}};
+    if (number(lane, 0, 0) > s->term) {
+        send_step(s, START_FENCE, now_ms); /* which refuses this leader: it may only be deposed */
+    } else {
+        s->step = START_VERDICT;
+    }
 }
 
 /* Each lane gets its share of the shards that lie here. */
@@ -252,8 +298,10 @@ static void answered(struct stream *s, uint64_t now_ms)
         send_step(s, START_SCHEMA, now_ms);
     } else if (s->step == START_CLUSTER) {
         if (check_cluster(s)) {
-            send_step(s, s->place == PERSISTER_FURTHER ? START_FENCE : START_COUNT, now_ms);
+            send_step(s, START_WITNESS, now_ms);
         }
+    } else if (s->step == START_WITNESS) {
+        read_witness(s, now_ms);
     } else if (s->step == START_COUNT) {
         bool complete = number(lane, 0, 0) == s->shards;
         send_step(s, complete ? START_FENCE : START_CREATE, now_ms);
@@ -272,7 +320,7 @@ static void answered(struct stream *s, uint64_t now_ms)
 
 void stream_start_tick(struct stream *s, uint64_t now_ms)
 {
-    if (s->step != START_OTHERS && first_lane(s)->state == LANE_IDLE) {
+    if (s->step != START_OTHERS && s->step != START_VERDICT && first_lane(s)->state == LANE_IDLE) {
         answered(s, now_ms);
     }
     if (s->state == STREAM_STARTING && s->step == START_OTHERS && connect_others(s, now_ms) &&

@@ -22,6 +22,8 @@ enum start_step {
     START_SESSION,    /* timeouts and the like */
     START_SCHEMA,     /* are the migrations there */
     START_CLUSTER,    /* is it this cluster's database; claim it when it is nobody's */
+    START_WITNESS,    /* where its history ends */
+    START_VERDICT,    /* waits for stream_take_verdict */
     START_COUNT,      /* how many shards it has */
     START_CREATE,     /* shards, a few at a time */
     START_FENCE,      /* from here on older leaders are refused */
@@ -81,6 +83,7 @@ struct stream {
     const uint64_t
         *floors;      /* for each shard, all before was acknowledged: watermarks must have it */
     uint32_t created; /* shards looked after by START_CREATE */
+    struct persister_witness witness; /* from START_VERDICT on */
     uint32_t evictions;
     bool fenced;     /* FAILED because a later leader is there: not to be tried again */
     bool ahead;      /* FAILED because the database has events that are not this cluster's */
@@ -124,6 +127,11 @@ void stream_reset(struct stream *s);
 enum stream_state stream_tick(struct stream *s, uint32_t ready, uint64_t now_ms);
 /* When to tick even if nothing happens; UINT64_MAX: never. */
 uint64_t stream_deadline_ms(const struct stream *s);
+
+/* START_VERDICT: continues if s->witness belongs to this cluster's history, and otherwise fails. */
+void stream_take_verdict(struct stream *s, bool is_own, uint64_t now_ms);
+/* Fails because the database has this event, which the cluster lacks. */
+void stream_fail_ahead(struct stream *s, uint64_t sequence);
 
 /* OPEN: the sequence after which events are to be written; UINT64_MAX: no shard lies here. */
 uint64_t stream_persisted(const struct stream *s);

@@ -37,9 +37,11 @@ struct worker {
         uint64_t generation; /* grows with each order */
         bool stopping;
         uint64_t term;
-        uint64_t *floors; /* for each shard, all before it must be there */
-        bool keeps;       /* the engine still has what was acknowledged since */
-        bool lost;        /* worker_note_loss was called since the thread last looked */
+        uint64_t *floors;  /* for each shard, all before it must be there */
+        bool keeps;        /* the engine still has what was acknowledged since */
+        bool lost;         /* worker_note_loss was called since the thread last looked */
+        uint64_t answered; /* the last question that worker_answer has answered */
+        bool is_own;       /* that answer */
         /* events */
         struct persister_queue queue;
         size_t wake_at;       /* the thread wants to be woken at so many */
@@ -74,6 +76,8 @@ struct worker {
     bool creating;     /* it was said that the shards' tables are being created */
     bool start_failed; /* the error shown is of a start: over when a start succeeds */
     bool ahead;        /* the last stream found events there that are not this cluster's */
+    uint64_t question; /* counts the witnesses that the loop was asked about */
+    bool has_asked;    /* about that of this stream */
     uint64_t logged_at_ms;
     char logged[256];
     const struct persister_event *peeked[PERSISTER_BATCH_EVENTS_MAX];
@@ -94,7 +98,8 @@ static void give_order(struct worker *w, bool leading, uint64_t term, const uint
     }
     w->shared.news =
         (struct worker_news){.ended = w->shared.news.ended}; /* they were of the old order */
-    w->shared.status.fenced = w->shared.status.connected = false;
+    w->shared.status.fenced = w->shared.status.connected = w->shared.status.ahead = false;
+    w->shared.status.error[0] = '\0';
     pthread_mutex_unlock(&w->mutex);
     persister_thread_wake(w->thread);
 }
@@ -112,6 +117,15 @@ void worker_follow(struct worker *w)
 void worker_set_ceiling(struct worker *w, uint64_t sequence)
 {
     w->ceiling = sequence + 1;
+}
+
+void worker_answer(struct worker *w, uint64_t question, bool is_own)
+{
+    pthread_mutex_lock(&w->mutex);
+    w->shared.answered = question;
+    w->shared.is_own = is_own;
+    pthread_mutex_unlock(&w->mutex);
+    persister_thread_wake(w->thread);
 }
 
 void worker_note_loss(struct worker *w)
@@ -172,7 +186,7 @@ void worker_take_news(struct worker *w, struct worker_news *news, uint64_t *wate
         memcpy(watermarks, w->shared.watermarks, w->config.shards * sizeof *watermarks);
     }
     w->shared.news.opened = w->shared.news.room = false;
-    w->shared.news.acked = 0;
+    w->shared.news.acked = w->shared.news.question = 0;
     pthread_mutex_unlock(&w->mutex);
 }
 
@@ -220,6 +234,7 @@ static uint64_t later(uint64_t a_ms, uint64_t b_ms)
 static void end_stream(struct worker *w)
 {
     stream_reset(&w->stream);
+    w->has_asked = false;
     pthread_mutex_lock(&w->mutex);
     w->shared.news.stream = 0;
     w->shared.news.opened = w->shared.news.room = false;
@@ -284,6 +299,27 @@ static void raise_floors(struct worker *w, uint64_t sequence)
     }
 }
 
+/* Only the loop can compare the witness with the engine. Asks it, or passes its answer on. */
+static void compare_witness(struct worker *w, uint64_t now_ms)
+{
+    bool asks = !w->has_asked;
+    w->has_asked = true;
+    w->question += asks;
+    pthread_mutex_lock(&w->mutex);
+    if (asks && w->shared.generation == w->generation) {
+        w->shared.news.question = w->question;
+        w->shared.news.witness = w->stream.witness;
+    }
+    bool is_answered = w->shared.answered == w->question, is_own = w->shared.is_own;
+    pthread_mutex_unlock(&w->mutex);
+    if (asks) {
+        persister_thread_wake_loop(w->thread);
+    } else if (is_answered) {
+        w->has_asked = false;
+        stream_take_verdict(&w->stream, is_own, now_ms);
+    }
+}
+
 /* Fails a stream whose database has events that this cluster cannot have written. */
 static bool check_ceiling(struct worker *w)
 {
@@ -291,12 +327,7 @@ static bool check_ceiling(struct worker *w)
     uint64_t end = w->ceiling;
     for (uint32_t i = 0; i < w->config.shards && end != 0; i++) {
         if (stream_holds(s, i) && s->watermarks[i] >= end) {
-            char error[sizeof s->error];
-            snprintf(error, sizeof error,
-                     PERSISTER_AHEAD ": it has event %" PRIu64
-                                     ", which this cluster never wrote. " PERSISTER_REFOUNDED,
-                     s->watermarks[i]);
-            stream_fail(s, error);
+            stream_fail_ahead(s, s->watermarks[i]);
             return false;
         }
     }
@@ -310,6 +341,7 @@ static void publish_open(struct worker *w)
     w->ahead = w->ahead && wanted < needed;
     pthread_mutex_lock(&w->mutex);
     w->shared.streams++;
+    w->shared.status.ahead = w->ahead && w->shared.generation == w->generation;
     w->shared.status.connected =
         !w->ahead; /* it may be so again: known when events were compared */
     w->shared.status.persisted_sequence = persisted;
@@ -357,6 +389,7 @@ static void publish_persisted(struct worker *w, const struct window *window)
     pthread_mutex_lock(&w->mutex);
     w->shared.status.persisted_sequence = window->last_sequence;
     w->shared.status.connected = true;
+    w->shared.status.ahead = false;
     w->shared.status.events_total += window->written;
     w->shared.status.transactions_total = w->stream.transactions;
     w->shared.duration = *w->stream.duration;
@@ -403,6 +436,7 @@ static void give_up(struct worker *w, uint64_t now_ms)
     pthread_mutex_lock(&w->mutex);
     memcpy(w->shared.status.error, error, sizeof error);
     w->shared.status.errors_total++;
+    w->shared.status.ahead = w->ahead && w->shared.generation == w->generation;
     w->shared.status.fenced = fenced && w->shared.generation == w->generation;
     pthread_mutex_unlock(&w->mutex);
     if (fenced) {
@@ -580,6 +614,10 @@ static uint64_t advance(struct worker *w, uint32_t ready, uint64_t now_ms)
     }
     bool opening = s->state == STREAM_STARTING;
     enum stream_state state = stream_tick(s, ready, now_ms);
+    if (state == STREAM_STARTING && s->step == START_VERDICT) {
+        compare_witness(w, now_ms);
+        state = s->state;
+    }
     if (opening) {
         publish_schema(w);
     }

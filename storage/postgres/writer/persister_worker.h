@@ -43,13 +43,15 @@ struct persister_figures;
 
 /* What the loop has to learn. */
 struct worker_news {
-    bool ended;      /* the thread is about to return: worker_join */
-    uint64_t stream; /* the open stream, 0: none */
-    bool opened;     /* it is new: wanted says where it begins */
-    bool room;       /* an offer had found none, now there is */
-    uint64_t wanted; /* 0: no shard lies there */
-    uint64_t needed; /* what is offered begins here at the latest: before it PostgreSQL has all */
-    uint64_t acked;  /* all shards that lie there, up to this sequence; 0: nothing new */
+    bool ended;        /* the thread is about to return: worker_join */
+    uint64_t stream;   /* the open stream, 0: none */
+    bool opened;       /* it is new: wanted says where it begins */
+    bool room;         /* an offer had found none, now there is */
+    uint64_t wanted;   /* 0: no shard lies there */
+    uint64_t needed;   /* what is offered begins here at the latest: before it PostgreSQL has all */
+    uint64_t acked;    /* all shards that lie there, up to this sequence; 0: nothing new */
+    uint64_t question; /* not 0: a new stream waits for worker_answer about the witness */
+    struct persister_witness witness;
 };
 
 /* config->loop is not used. thread is woken when there is work, and wakes the loop when there are
@@ -61,6 +63,7 @@ void worker_destroy(struct worker *w);
 void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors, bool keeps);
 void worker_follow(struct worker *w);
 void worker_set_ceiling(struct worker *w, uint64_t sequence);
+void worker_answer(struct worker *w, uint64_t question, bool is_own);
 void worker_note_loss(struct worker *w);
 /* Copies events into the queue; returns how many. 0 when stream is not the open one. */
 size_t worker_offer(struct worker *w, uint64_t stream, const struct event_view *events,

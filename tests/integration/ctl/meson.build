@@ -57,6 +57,13 @@ test('setup-dir', find_program('python3'), args: [files('setup_dir.py'), meson.p
 # holdfastctl recover --dir, with the real services.
 test('ctl-recover', find_program('python3'), args: [files('recover.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay, faultio, faultclock], suite: 'cluster', priority: 1, timeout: 600)
+rollback_sample = ['hold_and_recovery', 'sold_while_the_database_was_away', 'overruled_with_the_backup_elsewhere',
+  'three_hosts_with_the_backup']
+test('ctl-rollback', find_program('python3'), args: [files('rollback.py'), meson.project_build_root(), rollback_sample],
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
+test('ctl-rollback-cases', find_program('python3'),
+  args: [files('rollback.py'), meson.project_build_root(), '--except', rollback_sample],
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 600)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 

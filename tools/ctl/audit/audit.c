@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "tools/ctl/audit/digest.h"
 #include "tools/ctl/postgres/postgres.h"
@@ -186,6 +187,9 @@ static void check_hold(struct audit *a)
     if (ctl_read_status_quietly(a->ctl, CLIENT_TARGET_LEADER, a->ctl->timeout_ms, &response,
                                 &wrong) != CTL_OK) {
         return;
+    }
+    if (response->node_status->two_histories) {
+        audit_verdict(a, "restore", "-", AUDIT_WRONG, ADVICE_TWO_HISTORIES);
     }
     if (response->node_status->on_hold_since_ms != 0) {
         audit_verdict(

@@ -232,7 +232,7 @@ static enum ctl_exit restore_folder(struct ctl *ctl, const struct backup_folder 
     }
     if (rv != CTL_OK) {
         ctl_say("%s is complete, but PostgreSQL is not fully restored. Run the same command again "
-                "to continue",
+                "to continue, once the cause is removed",
                 path);
         return rv;
     }

@@ -12,6 +12,7 @@
 
 #include "server/start/replay_database.h"
 #include "tools/ctl/backup/restore.h"
+#include "tools/ctl/postgres/history_split.h"
 #include "tools/ctl/restore/resume.h"
 
 #define NO_SERVER UINT8_MAX
@@ -214,7 +215,10 @@ static enum ctl_exit catch_up(struct ctl *ctl, struct ctl_servers *s,
                               const struct restore_point *point,
                               const struct replay_database *database)
 {
+    struct history_split split;
     enum ctl_exit rv = refuse_if_in_use(s);
+    rv = rv == CTL_OK ? history_split_find_in_file(ctl, s, ctl_text(ctl, "FILE"), &split) : rv;
+    rv = rv == CTL_OK ? history_split_check(&split) : rv;
     rv = rv == CTL_OK ? resume_mark_rebuilt(s, point->folder->cluster_id) : rv;
     if (rv == CTL_OK && database->has_audit_log) {
         rv = losses_mark_dump(s->connections[0], database->audit_id, point->audit_id);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "raft/record.h"
@@ -224,6 +225,21 @@ static void start_after_checkpoint(struct run_log *log, uint64_t node)
     memset(log->sources, 0, sizeof log->sources);
 }
 
+bool run_log_has_two_histories(struct run_log *log)
+{
+    Holdfast__Response *response;
+    const char *wrong;
+    bool has_two = ctl_read_status_quietly(log->ctl, CLIENT_TARGET_LEADER, READ_TIMEOUT_MS,
+                                           &response, &wrong) == CTL_OK &&
+                   response->node_status->two_histories;
+    ctl_free(response);
+    if (has_two) {
+        log_repeated(&log->other_history, LOG_LEVEL_ERROR,
+                     "the backup keeps its snapshots and dumps as they are: " ADVICE_TWO_HISTORIES);
+    }
+    return has_two;
+}
+
 /* Accepts a gap when every serving node has trimmed the next record. Without a leader, the node that has
  * it may still be starting. */
 static void check_gap(struct run_log *log, const struct client_info *cluster)
@@ -239,7 +255,7 @@ static void check_gap(struct run_log *log, const struct client_info *cluster)
         }
         trimmed_id = source->id;
     }
-    if (trimmed_id != 0) {
+    if (trimmed_id != 0 && !log->has_differed && !run_log_has_two_histories(log)) {
         start_after_checkpoint(log, trimmed_id);
     }
 }
@@ -270,12 +286,14 @@ static bool continues_backup(struct run_log *log, const Holdfast__LogReadResult 
     bool differs = result->after_crc32c != 0 && log->last_crc32c != 0 &&
                    result->after_crc32c != log->last_crc32c;
     if (differs || (is_behind && is_leader)) {
-        log_repeated(&log->other_history, LOG_LEVEL_ERROR,
-                     "nothing is being saved: %s ends with log entry %" PRIu64
-                     ", which the cluster does not have. If the cluster was recreated with the "
-                     "same id, move that folder away and restart the backup",
-                     log->folder->path, log->saved_index);
-        log->same_history = false;
+        log_repeated(
+            &log->other_history, LOG_LEVEL_ERROR,
+            "nothing is being saved: %s ends with log entry %" PRIu64
+            ", which the cluster does not have. If the nodes were rolled back, keep that folder: "
+            "docs/operations/rollback.md. If the cluster was recreated with the "
+            "same id, move that folder away and restart the backup",
+            log->folder->path, log->saved_index);
+        log->has_differed = true;
     }
     return !differs && !is_behind;
 }
@@ -295,6 +313,7 @@ static bool save_response(struct run_log *log, const struct client_info *cluster
         return false;
     }
     log->same_history = true;
+    log->has_differed = false;
     log_repeated_over(&log->read_failure, "the log is being read again");
     return append_records(log, result->records) &&
            (result->records.len > 0 || result->applied_index >= highest_applied_index(cluster));
@@ -323,6 +342,7 @@ static uint64_t read_from(struct run_log *log, const struct client_info *cluster
 bool run_log_step(struct run_log *log, const struct client_info *cluster)
 {
     uint64_t begun_ms = clock_monotonic_ms();
+    log->same_history = false; /* the nodes may have been replaced since the last step */
     int position = choose_source(log, cluster, begun_ms);
     if (position < 0) {
         explain_no_source(log, cluster);

@@ -37,6 +37,7 @@ struct run_log {
     /* Private. */
     struct segment_writer *writer; /* NULL: it must be opened */
     bool has_position;             /* saved_index is the end of a segment */
+    bool has_differed;             /* the last log that could be compared was another one */
     uint32_t last_crc32c;          /* of the last appended record; 0: not known */
     uint64_t synced_ms, reopen_ms; /* monotonic */
     uint64_t source_id;
@@ -47,6 +48,8 @@ struct run_log {
 /* One request and its records. It blocks for about two seconds at most, apart from the disk. Returns
  * true if more records are waiting, so that the caller should not pause. */
 bool run_log_step(struct run_log *log, const struct client_info *cluster);
+/* Asks the leader, and logs it if PostgreSQL has another history. `recover` then needs the folder's older files. */
+bool run_log_has_two_histories(struct run_log *log);
 /* Closes the current segment and starts the next one. */
 void run_log_rotate(struct run_log *log);
 void run_log_close(struct run_log *log);

@@ -17,6 +17,9 @@ enum run_result run_snapshot(const struct run_jobs *jobs)
     const struct backup_folder *folder = jobs->log->folder;
     struct snapshot_download download = {.ctl = jobs->log->ctl};
     char path[BACKUP_PATH_SIZE];
+    if (folder->files[BACKUP_SNAPSHOT].count > 0 && run_log_has_two_histories(jobs->log)) {
+        return JOB_FAILED;
+    }
     run_prune_unfinished(folder);
     bool ok = snapshot_download_open(&download) == CTL_OK;
     uint64_t index = ok ? replay_snapshot_index(&download.header) : 0;
@@ -150,6 +153,7 @@ enum run_result run_dump(const struct run_jobs *jobs)
     run_prune_unfinished(jobs->log->folder);
     wait_for_new_cluster(jobs);
     bool ok =
+        !run_log_has_two_histories(jobs->log) &&
         servers_connect(jobs->log->ctl, CONNECT_READ, SERVERS_HOLD_SHARDS, servers) == CTL_OK &&
         is_own_database(jobs->log->folder, servers->connections[0]);
     for (size_t i = 0; ok && i < servers->known.count; i++) {

@@ -124,14 +124,18 @@ static const struct ctl_command rows[] = {
      "repeats them. Before it ends the hold, it names those that have not been repeated.\n"
      "\n"
      "Use --dry-run first, save the list, and apply it with 'cluster apply-losses'. The list is\n"
-     "available only during the hold.",
+     "available only during the hold.\n"
+     "\n"
+     "A cluster whose nodes were rolled back is on hold too, and needs 'recover'. This command\n"
+     "ends that hold only with --overrule. See docs/operations/rollback.md.",
      "holdfastctl cluster resume --dry-run\n"
      "holdfastctl cluster resume --dry-run -o json > losses.json\n"
      "holdfastctl cluster resume --yes\n",
      OPTIONS(
        POSTGRES_SERVERS,
        {"no-postgres", CTL_FLAG, NULL, "the database is lost: resume without knowing the losses"},
-       {"dry-run", CTL_FLAG, NULL, "list the losses without changing anything"}),
+       {"dry-run", CTL_FLAG, NULL, "list the losses without changing anything"},
+       {"overrule", CTL_FLAG, NULL, "sell although PostgreSQL has another history; units can be sold twice"}),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_resume},
 
     {"member list", "list the members of the cluster",

@@ -258,7 +258,7 @@ static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcom
                               "holdfastctl endpoint status shows the free space of each node; make "
                               "room there"},
         [CLIENT_ON_HOLD] = {PROBLEM_ON_HOLD, CTL_REFUSED,
-                            "the cluster was restored from a backup and has not resumed selling: "
+                            "the cluster was restored or rolled back, and has not resumed selling: "
                             "nothing was changed",
                             "holdfastctl cluster resume --dry-run"},
         [CLIENT_MALFORMED] = {PROBLEM_INVALID_REQUEST, CTL_USAGE,

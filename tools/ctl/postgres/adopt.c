@@ -24,6 +24,7 @@
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/note.h"
+#include "tools/ctl/postgres/history_split.h"
 #include "tools/ctl/postgres/servers.h"
 #include "tools/ctl/restore/resume.h"
 
@@ -274,6 +275,17 @@ static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
     return rv;
 }
 
+/* Refuses a snapshot of another history. One that was on hold since a rollback differs only by its log index, which is
+ * lowered, because the adoption sets rows aside by that. */
+static enum ctl_exit fit_history(struct ctl *ctl, const struct ctl_servers *s,
+                                 struct snapshot_header *h, const struct engine *e)
+{
+    struct history_split split;
+    enum ctl_exit rv = history_split_find(ctl, s, h, e, &split);
+    h->index = split.common.index < h->index ? split.common.index : h->index;
+    return rv == CTL_OK ? history_split_check(&split) : rv;
+}
+
 /* Whether a database lacks an event that the snapshot has. Then it knows nothing of the time after the snapshot. A watermark
  * is compared with its own shard's last event, because an idle shard's watermark lags. */
 static enum ctl_exit check_behind(struct ctl *ctl, struct ctl_servers *s, const struct engine *e,
@@ -368,6 +380,7 @@ enum ctl_exit adopt_before_start(struct ctl *ctl, struct ctl_servers *s, const c
         return CTL_FAILURE;
     }
     enum ctl_exit rv = check_pruned_orders(ctl, s, engine);
+    rv = rv == CTL_OK ? fit_history(ctl, s, &header, engine) : rv;
     engine_destroy(engine);
     rv = rv == CTL_OK ? roll_back(ctl, s, &header, &contents, cluster_id, dry, &records) : rv;
     json_decref(records);
@@ -435,6 +448,7 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
         rv = CTL_FAILURE;
     }
     rv = rv == CTL_OK ? check_origin(ctl, &header, &contents) : rv;
+    rv = rv == CTL_OK ? fit_history(ctl, &s, &header, engine) : rv;
     rv = rv == CTL_OK && !dry ? confirm(ctl, from) : rv;
     rv = rv == CTL_OK ? check_pruned_orders(ctl, &s, engine) : rv;
     bool is_behind = false;

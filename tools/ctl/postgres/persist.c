@@ -103,7 +103,8 @@ enum ctl_exit persist_status(struct ctl *ctl)
     } else if (!well && ahead) {
         ctl_say("the events in the database differ from those of this cluster, so nothing is "
                 "written to it; events wait in memory");
-        ctl_hint("docs/reference/manual-restore.md, When it is refused");
+        ctl_hint("docs/operations/rollback.md. After persist adopt: "
+                 "docs/reference/manual-restore.md, When it is refused");
     } else if (!well && lacking) {
         ctl_say("writing has stopped because the database lacks events: bring back the server that "
                 "has the complete data");

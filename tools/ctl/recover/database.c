@@ -83,6 +83,7 @@ static bool inspect_server(struct recovery *r, PGconn *c, const char *server)
         refuse_owner(r, server, owner);
         return false;
     }
+    r->has_old_server = true;
     (void)postgres_value(c, "SELECT max(log_index) FROM holdfast.watermark", NULL, value,
                          sizeof value);
     uint64_t index = strtoull(value, NULL, 10);
@@ -93,7 +94,7 @@ static bool inspect_server(struct recovery *r, PGconn *c, const char *server)
 bool recover_database_inspect(struct recovery *r)
 {
     struct ctl_servers servers;
-    r->needs_dump = r->needs_adoption = r->has_adopted_server = false;
+    r->needs_dump = r->needs_adoption = r->has_adopted_server = r->has_old_server = false;
     if (!r->has_backup || !r->record.has_database) {
         return true;
     }
@@ -112,6 +113,58 @@ bool recover_database_inspect(struct recovery *r)
         good = c != NULL && inspect_server(r, c, servers.known.items[i].name);
         PQfinish(c);
     }
+    servers_release(&servers);
+    return good;
+}
+
+/* Connects to the servers that belong to the old cluster. The caller releases them. */
+static bool connect_old_servers(struct recovery *r, struct ctl_servers *servers)
+{
+    if (!find_servers(r, servers)) {
+        return false;
+    }
+    size_t count = servers->known.count;
+    servers->known.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        char owner[CTL_CLUSTER_SIZE];
+        PGconn *c = connect_server(r, &servers->known.items[i]);
+        if (c == NULL) {
+            servers_release(servers);
+            return false;
+        }
+        servers_read_cluster(c, owner);
+        if (strcmp(owner, r->record.from_id) == 0) {
+            servers->connections[servers->known.count] = c;
+            servers->known.items[servers->known.count++] = servers->known.items[i];
+        } else {
+            PQfinish(c);
+        }
+    }
+    return true;
+}
+
+/* A database that a step starts or fills is compared by that step, which fails. The next run then comes here. */
+bool recover_database_compare(struct recovery *r)
+{
+    struct ctl_servers servers;
+    if (!r->has_old_server || r->record.stage != STAGE_NONE) {
+        return true;
+    }
+    if (!connect_old_servers(r, &servers)) {
+        return false;
+    }
+    bool good = histories_choose_state(r, &servers);
+    servers_release(&servers);
+    return good;
+}
+
+static bool record_strays(struct recovery *r)
+{
+    struct ctl_servers servers;
+    if (!connect_old_servers(r, &servers)) {
+        return false;
+    }
+    bool good = histories_record_strays(r, &servers);
     servers_release(&servers);
     return good;
 }
@@ -184,10 +237,10 @@ bool recover_database_restore(struct recovery *r)
         return false;
     }
     json_decref(result);
-    if (source_find_target(r) != NULL) {
+    if (source_find_target(r) != NULL || r->has_later_changes) {
         add_later_changes(r);
     }
-    return adopt(r, true);
+    return (r->abandoned[0] == '\0' || record_strays(r)) && adopt(r, true);
 }
 
 bool recover_database_adopt(struct recovery *r)

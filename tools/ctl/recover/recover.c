@@ -30,8 +30,8 @@ static char work_dir[RECOVER_WORK_DIR_SIZE];
 /* Calls only what a signal handler may call. */
 static void remove_work_dir(void)
 {
-    static const char *const names[] = {"snapshot", "snapshot.part", "newest", "newest.part",
-                                        "bundle"};
+    static const char *const names[] = {"snapshot",    "snapshot.part", "newest",
+                                        "newest.part", "abandoned",     "bundle"};
     int fd = open(work_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0) {
         return;
@@ -128,7 +128,8 @@ static bool check_all(struct recovery *r, const char *operand)
     }
     return r->record.stage >= STAGE_STARTED ||
            (guards_check_snapshot(r, operand) && source_check(r, operand) &&
-            recover_database_inspect(r) && source_check_dumps(r) && source_choose_first_index(r));
+            recover_database_inspect(r) && recover_database_compare(r) && source_check_dumps(r) &&
+            source_choose_first_index(r));
 }
 
 /* Somebody who has stopped the node, or changed a word of the command, may not mean to begin again. */
@@ -154,8 +155,8 @@ static void mention_earlier(const struct recovery *r)
 /* These are only warnings, because an unattended recovery must go on. */
 static void warn_of_newer_nodes(const struct recovery *r)
 {
-    if (r->has_backup && source_find_target(r) != NULL) {
-        return; /* an earlier state was asked for */
+    if (r->has_backup && (source_find_target(r) != NULL || r->has_two_histories)) {
+        return; /* the old nodes' later state is not wanted */
     }
     if (r->old_index > r->record.index) {
         ctl_say("warning: the data of an old node is intact, and has %" PRIu64
@@ -170,7 +171,7 @@ static void warn_of_newer_nodes(const struct recovery *r)
     }
     if (r->has_backup && (r->old_index > r->record.index || r->unasked[0] != '\0')) {
         ctl_hint("start the old nodes that are intact, and continue only if they are no "
-                 "majority: " SURVIVOR_ADVICE);
+                 "majority or report a rollback: " SURVIVOR_ADVICE);
     } else if (r->old_index > r->record.index) {
         ctl_hint("keep the old data, and check the last payments before you resume "
                  "selling: " SURVIVOR_ADVICE);

@@ -19,6 +19,7 @@
 #include "storage/backup/folder.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/check/checkup.h"
+#include "tools/ctl/postgres/servers.h"
 #include "tools/ctl/setup/setup.h"
 
 #define RECOVER_RECORD SETUP_RECOVERY_RECORD
@@ -90,7 +91,11 @@ struct recovery {
     uint64_t old_index;   /* the last log index of an old node that is still intact, or 0 */
     char unasked[RECOVER_MEMBERS_SIZE]; /* as in struct recover_survey */
 
-    bool needs_dump, needs_adoption, has_adopted_server;
+    bool has_two_histories;
+    bool has_later_changes; /* the backup continues PostgreSQL's history after the restored state */
+    char abandoned[128];    /* the snapshot that histories_choose_state has replaced, or empty */
+
+    bool needs_dump, needs_adoption, has_adopted_server, has_old_server;
     bool needs_bundle;
     bool joins_empty; /* the cluster is selling already, so its leader fills this node */
 
@@ -190,8 +195,17 @@ bool guards_check_outside_data(const struct recovery *r, const char *path);
 
 /* Finds out whose the database is. Refuses one that belongs to an unrelated cluster, or that a node still writes to. */
 bool recover_database_inspect(struct recovery *r);
+/* Compares the chosen state with the database, and chooses an earlier one if their histories differ. */
+bool recover_database_compare(struct recovery *r);
 bool recover_database_restore(struct recovery *r);
 bool recover_database_adopt(struct recovery *r);
+
+/* ---- histories.c: after a rollback. The servers are those of the old cluster. ---- */
+
+/* Replaces r->snapshot and its position in r->record by an earlier state, if the two histories require that. */
+bool histories_choose_state(struct recovery *r, const struct ctl_servers *servers);
+/* Lets the list of losses know the events that only r->abandoned has. */
+bool histories_record_strays(const struct recovery *r, const struct ctl_servers *servers);
 
 /* ---- checkout.c ---- */
 

@@ -25,6 +25,9 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .entries = json_array(),
                          .payments = json_object(),
                          .allowances = json_object(),
+                         .strays = json_array(),
+                         .stray_names = json_object(),
+                         .stray_changes = json_array(),
                          .expected = json_array(),
                          .lost_parts = json_object(),
                          .absent = json_object(),
@@ -38,10 +41,11 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
 
 void losses_close(struct losses *l)
 {
-    json_t *const all[] = {
-        l->orders,   l->returnable, l->stock_changes, l->sale_changes, l->eligibilities, l->entries,
-        l->units,    l->held_back,  l->short_skus,    l->rows,         l->lost_parts,    l->absent,
-        l->payments, l->allowances, l->expected,      l->returned,     l->restocking};
+    json_t *const all[] = {l->orders,        l->returnable, l->stock_changes, l->sale_changes,
+                           l->eligibilities, l->entries,    l->units,         l->held_back,
+                           l->short_skus,    l->rows,       l->lost_parts,    l->absent,
+                           l->payments,      l->allowances, l->expected,      l->returned,
+                           l->restocking,    l->strays,     l->stray_names,   l->stray_changes};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

@@ -6,8 +6,8 @@
  * away. Everything else gets steps, which a person runs with `cluster apply-losses` (apply.h) or as a shell command.
  *
  *     losses_read → losses_settle_access → losses_read_parts → losses_settle_orders → losses_settle_entries
- *       → losses_list_exchanges → losses_settle_stock → losses_list_changes → losses_link_rows
- *       → losses_check_repeated → losses_print
+ *       → losses_list_exchanges → losses_settle_stock → losses_list_changes → losses_list_strays
+ *       → losses_link_rows → losses_check_repeated → losses_print
  *
  * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated.
  * Every fact in a row's description or command also has a field: docs/reference/loss-fields.md. */
@@ -47,6 +47,11 @@ struct losses {
     int64_t last_index; /* of the last lost event; it names these losses in idempotency keys */
     bool any;           /* something was lost that the passing of time does not bring back */
 
+    /* What rolled-back nodes did: losses_strays.c. */
+    json_t *strays; /* array of {payload, index, restored: the cluster has an order with that id} */
+    json_t *stray_names;   /* id of an order that they placed: its name in `orders` */
+    json_t *stray_changes; /* array of the payloads that are only listed */
+
     struct known_skus skus; /* of the restored cluster, for their parts; empty before format 5 */
     /* SKUs that may have had parts and that the cluster lacks: the audit entry that its row's command repeats, or true. */
     json_t *lost_parts;
@@ -83,6 +88,8 @@ void losses_list_exchanges(struct losses *l);
 enum ctl_exit losses_settle_stock(struct losses *l);
 /* Lists the changes to sales and eligibilities, and what only the audit log knows. Repeats revocations of eligibilities. */
 enum ctl_exit losses_list_changes(struct losses *l);
+/* Lists the other changes of rolled-back nodes, and marks the orders whose ids they used again. */
+void losses_list_strays(struct losses *l);
 /* Sets the members "cluster_id", "key" and "requires" of all rows, which must be in their final order. */
 enum ctl_exit losses_link_rows(struct losses *l);
 /* Sets the member "repeated" of the manual rows that have a command. It is null if the audit log cannot tell. */
@@ -104,6 +111,10 @@ enum ctl_exit losses_settle_webhooks(const struct ctl_servers *s);
 
 /* ---- for these files ---- */
 
+/* Files a lost event, which is a payload with its "type". id: of its order, sale or eligibility. */
+void losses_take_event(struct losses *l, const char *id, json_t *event);
+/* Files l->strays, after all other events. */
+void losses_take_strays(struct losses *l);
 /* Selects the ids of the audit entries whose changes to the database were lost when it was rebuilt. */
 extern const char losses_after_dump_sql[];
 /* Returns a log index between those of the old cluster and those of the restored one. */

@@ -96,8 +96,9 @@ static void hold_back(struct losses *l, const struct history *h, json_t *row)
             losses_count(losses_object(losses_object(row, "details"), "held_back"), sku, units);
             losses_add_command(row, "release_command",
                                "sku adjust --reason '" HELD_BACK_RELEASE
-                               "%s' --idempotency-key %s -- %s "
+                               "%.*s' --idempotency-key %s -- %s "
                                "%" PRId64,
+                               ORDER_ID_TEXT_SIZE - 1, /* without the suffix of a reused id */
                                h->id, losses_key(l, step, h->id), shell_word(sku), units);
         }
     }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "proto/record/stored_text.h"
 #include "server/start/restore.h"
+#include "tools/ctl/postgres/history_split.h"
 #include "tools/ctl/restore/losses.h"
 
 #define LOG_INDEX "(content ->> 'log_index')::bigint"
@@ -18,7 +19,31 @@
 #define EVENTS_SQL                                                                                 \
     "SELECT json_build_object('aggregateid', content -> 'aggregateid', 'payload',"                 \
     " (content -> 'payload') || jsonb_build_object('type', content -> 'type'))" LOST_EVENTS        \
-    " AND " LOG_INDEX " > %" PRId64 " ORDER BY (content ->> 'sequence')::bigint"
+    " AND NOT content ? 'stray' AND " LOG_INDEX " > %" PRId64                                      \
+    " ORDER BY (content ->> 'sequence')::bigint"
+
+/* A stray can have been recorded twice. One from before the split, which PostgreSQL lacked, can have been written since: it
+ * is then in the outbox, or it was set aside as an ordinary event, which sorts first. */
+#define STRAYS_SQL                                                                                 \
+    "SELECT json_build_object('index', e.log_index,"                                               \
+    " 'payload', e.payload || jsonb_build_object('type', e.type), 'restored', EXISTS ("            \
+    "  SELECT FROM holdfast.orders o WHERE o.shard = e.shard"                                      \
+    "  AND o.id = CASE WHEN e.type LIKE 'order.%%' THEN holdfast.order_id(e.payload ->> 'order') " \
+    "END))"                                                                                        \
+    " FROM (SELECT DISTINCT ON (x.created_at, x.sequence, x.log_index) x.*,"                       \
+    "  " HISTORY_IS_STRAY(                                                                         \
+        "%" PRId64) " AS is_stray"                                                                 \
+                    "  FROM holdfast.set_aside s, jsonb_populate_record(NULL::holdfast.outbox, "   \
+                    "s.content) x"                                                                 \
+                    "  WHERE s.kind = 'event' AND EXISTS (SELECT FROM holdfast.set_aside WHERE "   \
+                    "content ? 'stray')"                                                           \
+                    "  ORDER BY x.created_at, x.sequence, x.log_index, s.content ? 'stray', "      \
+                    "s.set_aside_at DESC) e"                                                       \
+                    " WHERE e.is_stray AND e.log_index > %" PRId64                                 \
+                    " AND NOT EXISTS (SELECT FROM holdfast.outbox x WHERE x.sequence = e.sequence" \
+                    "  AND x.shard = e.shard AND x.log_index = e.log_index AND x.created_at = "    \
+                    "e.created_at)"                                                                \
+                    " ORDER BY e.created_at, e.sequence"
 
 /* Log indexes that are further apart than this belong to different clusters. */
 #define SAME_CLUSTER ((int64_t)RESTORE_INDEX_GAP / 2)
@@ -55,10 +80,9 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static void take_event(struct losses *l, json_t *row)
+void losses_take_event(struct losses *l, const char *id, json_t *event)
 {
-    json_t *event = json_object_get(row, "payload");
-    const char *type = losses_text(event, "type"), *id = losses_text(row, "aggregateid");
+    const char *type = losses_text(event, "type");
     bool by_time = strcmp(type, "order.expired") == 0 || json_object_get(event, "lapsed") != NULL;
     if (begins_with(type, "order.")) {
         json_array_append(losses_array(l->orders, id), event);
@@ -84,6 +108,16 @@ static void take_event(struct losses *l, json_t *row)
         json_object_set(l->returnable, payment, event);
     }
     l->any = l->any || !by_time;
+}
+
+static void take_event(struct losses *l, json_t *row)
+{
+    losses_take_event(l, losses_text(row, "aggregateid"), json_object_get(row, "payload"));
+}
+
+static void take_stray(struct losses *l, json_t *row)
+{
+    json_array_append(l->strays, row);
 }
 
 static void take_last_index(struct losses *l, json_t *row)
@@ -204,6 +238,9 @@ enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
     enum ctl_exit rv = read_servers(l, s, "holdfast.set_aside", sql, take_last_index);
     snprintf(sql, sizeof sql, EVENTS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
     rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_event) : rv;
+    snprintf(sql, sizeof sql, STRAYS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
+    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_stray) : rv;
+    losses_take_strays(l);
     snprintf(sql, sizeof sql, PAYMENTS_SQL, b->time_ms);
     rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_payment) : rv;
     snprintf(sql, sizeof sql, ALLOWANCES_SQL, old_below);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 
 #define STOCK_EVENTS_FORMAT 2 /* the first data format whose stock changes reach PostgreSQL */
@@ -56,13 +57,16 @@ static enum ctl_exit settle(struct losses *l)
     append_rows(l, order_rows);
     rv = rv == CTL_OK ? losses_list_changes(l) : rv;
     append_rows(l, exchange_rows);
+    losses_list_strays(l);
     return rv == CTL_OK ? losses_link_rows(l) : rv;
 }
 
-static enum ctl_exit end_hold(struct ctl *ctl)
+static enum ctl_exit end_hold(struct ctl *ctl, bool overrule)
 {
+    Holdfast__ClusterResume body = HOLDFAST__CLUSTER_RESUME__INIT;
+    body.overrule = overrule;
     Holdfast__Response *response;
-    enum ctl_exit rv = ctl_ask(ctl, ASK(CLUSTER_RESUME, NULL, CLIENT_TARGET_LEADER), &response);
+    enum ctl_exit rv = ctl_ask(ctl, ASK(CLUSTER_RESUME, &body, CLIENT_TARGET_LEADER), &response);
     ctl_free(response);
     return rv;
 }
@@ -158,7 +162,7 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
         outcome = RESUME_OLD_FORMAT;
     } else if (on_hold && ctl_given(ctl, "keep-hold")) {
         outcome = RESUME_KEPT;
-    } else if (!on_hold || end_hold(ctl) == CTL_OK) {
+    } else if (!on_hold || end_hold(ctl, false) == CTL_OK) {
         outcome = RESUME_SELLING;
     }
     ctl->output.format = format;
@@ -322,7 +326,7 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     rv = ctl_confirm(
         ctl, cluster,
         "selling will resume, and any manual changes that you have not repeated remain lost");
-    rv = rv == CTL_OK ? end_hold(ctl) : rv;
+    rv = rv == CTL_OK ? end_hold(ctl, false) : rv;
     if (rv == CTL_OK) {
         ctl_say("the cluster accepts orders again");
     }
@@ -361,6 +365,25 @@ enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows)
     return rv;
 }
 
+static enum ctl_exit overrule(const struct losses *l, const char *cluster)
+{
+    struct ctl *ctl = l->ctl;
+    if (!ctl_given(ctl, "overrule") || l->dry) {
+        ctl_say("the cluster stays on hold: " ADVICE_TWO_HISTORIES);
+        return CTL_REFUSED;
+    }
+    enum ctl_exit rv = ctl_confirm(
+        ctl, cluster,
+        "the cluster will sell again what the other history has sold, and reuse its order IDs");
+    rv = rv == CTL_OK ? end_hold(ctl, true) : rv;
+    if (rv == CTL_OK) {
+        losses_print(l);
+        ctl_say("the cluster accepts orders again. While PostgreSQL has the other history, no "
+                "webhooks are sent, and the next leader goes on hold again");
+    }
+    return rv;
+}
+
 enum ctl_exit cluster_resume(struct ctl *ctl)
 {
     Holdfast__Response *response;
@@ -375,6 +398,8 @@ enum ctl_exit cluster_resume(struct ctl *ctl)
     init_losses(&l, ctl, leader);
     if (leader->on_hold_since_ms != 0) {
         rv = resume(&l, leader->persister_configured, cluster);
+    } else if (leader->history_hold) {
+        rv = overrule(&l, cluster);
     } else {
         losses_print(&l);
         ctl_say("the cluster is not on hold: there is nothing to do");

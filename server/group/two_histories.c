@@ -1,0 +1,234 @@
+/* See two_histories.h.
+ *
+ * The mark of the hold is a lease of the shortest duration. Every data format can store it, and it lasts exactly as long as
+ * cluster time stands still. */
+#include "server/group/two_histories.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/advice.h"
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "engine/state/status.h"
+#include "server/group/hold.h"
+#include "storage/postgres/reader/archive.h"
+#include "storage/postgres/writer/stray_writer.h"
+
+#define STRAYS_RETRY_MS 2000
+
+enum state { FOLLOWING, SELLING, CONFIRMING, HELD, OVERRULED };
+
+struct two_histories {
+    struct group *group;
+    enum state state;
+    enum persist_history history; /* as of the last tick */
+    uint64_t sold_ms;             /* when a leader last advanced the cluster's time, or 0 */
+    uint64_t wait_until_ms;       /* for the first comparison */
+
+    struct replica_read confirmation;
+    uint64_t confirming_term; /* of the confirmation under way, or 0 */
+    uint64_t confirmed_term;
+
+    struct {
+        struct stray_writer *writer; /* NULL unless HELD or OVERRULED */
+        uint64_t retry_ms;
+    } strays[SERVERS_MAX];
+    bool has_unrecorded_strays;
+    struct log_repeat trouble;
+};
+
+/* ---- the mark ---- */
+
+/* No shop can have chosen this name. A restore changes the cluster's ID, and thus leaves the mark behind. */
+static struct str name_mark(const struct engine *e, char name[static ID_SIZE_MAX])
+{
+    snprintf(name, ID_SIZE_MAX, "holdfast-hold-%016" PRIx64,
+             engine_founding_id(e) ^ load_u64(engine_cluster_id(e)) ^
+                 load_u64(engine_cluster_id(e) + 8));
+    return str_from(name);
+}
+
+static bool has_mark(const struct engine *e)
+{
+    char name[ID_SIZE_MAX];
+    struct lease_view lease;
+    return engine_get_lease(e, name_mark(e, name), &lease);
+}
+
+static void propose_mark(struct group *g)
+{
+    char name[ID_SIZE_MAX];
+    uint8_t encoded[COMMAND_SIZE_MAX];
+    const struct command acquire = {.kind = COMMAND_LEASE_ACQUIRE,
+                                    .scope = STR_LITERAL("sys"),
+                                    .lease = {.name = name_mark(g->engine, name),
+                                              .owner = STR_LITERAL("two-histories"),
+                                              .ttl_ms = 1}};
+    size_t size = command_encode(&acquire, encoded, sizeof encoded);
+    CHECK(size > 0);
+    CHECK(submit_queue_add_own(g->queue, encoded, size)); /* the caller has emptied the queue */
+}
+
+/* ---- the states ---- */
+
+static void enter(struct two_histories *h, enum state state)
+{
+    struct group *g = h->group;
+    bool is_split = state == HELD || state == OVERRULED;
+    h->state = state;
+    h->has_unrecorded_strays = is_split;
+    g->has_history_hold = state == HELD;
+    for (size_t i = 0; i < g->config.postgres->count; i++) {
+        stray_writer_destroy(h->strays[i].writer);
+        h->strays[i].writer =
+            is_split ? stray_writer_create(g->config.postgres->items[i].url) : NULL;
+    }
+    if (g->archive != NULL && !g->ended) {
+        archive_refuse(g->archive,
+                       is_split ? "the database has another history of this cluster" : NULL);
+    }
+}
+
+static void update_history(struct two_histories *h)
+{
+    struct group *g = h->group;
+    h->history = persist_driver_history(g->persist, g->engine);
+    g->doubts_database =
+        h->history == PERSIST_HISTORY_OTHER || !persist_driver_has_compared(g->persist, 0);
+}
+
+static void begin_hold(struct two_histories *h)
+{
+    struct group *g = h->group;
+    enter(h, HELD);
+    hold_begin(g);
+    propose_mark(g);
+    log_error("the cluster is on hold: " ADVICE_TWO_HISTORIES);
+}
+
+void two_histories_lead(struct two_histories *h)
+{
+    const struct group *g = h->group;
+    uint64_t now_ms = uv_now(g->loop);
+    bool was_selling = h->sold_ms != 0 && now_ms - h->sold_ms < TWO_HISTORIES_WAIT_MS;
+    bool waits = !was_selling && engine_initialized(g->engine);
+    h->wait_until_ms = waits ? now_ms + TWO_HISTORIES_WAIT_MS : 0;
+    update_history(h);
+    if (has_mark(g->engine)) {
+        begin_hold(h);
+    } else {
+        enter(h, SELLING);
+    }
+}
+
+void two_histories_follow(struct two_histories *h)
+{
+    enter(h, FOLLOWING);
+}
+
+void two_histories_note_selling(struct two_histories *h)
+{
+    h->sold_ms = uv_now(h->group->loop);
+    if (h->state == HELD && hold_is_released(h->group)) {
+        enter(h, OVERRULED);
+    }
+}
+
+static void confirm_leadership_cb(struct replica_read *read, enum replica_status status)
+{
+    struct two_histories *h = container_of(read, struct two_histories, confirmation);
+    h->confirmed_term = status == REPLICA_OK ? h->confirming_term : 0;
+    h->confirming_term = 0;
+}
+
+/* A later leader that has written to PostgreSQL was elected by a majority before this is asked. */
+static void confirm_leadership(struct two_histories *h)
+{
+    const struct group *g = h->group;
+    if (h->confirmed_term == g->term) {
+        h->confirmed_term = 0;
+        begin_hold(h);
+    } else if (h->confirming_term == 0) {
+        h->confirming_term = g->term;
+        if (replica_read(g->replica, &h->confirmation, confirm_leadership_cb) != REPLICA_OK) {
+            h->confirming_term = 0;
+        }
+    }
+}
+
+static void record_strays(struct two_histories *h, uint64_t now_ms)
+{
+    const struct group *g = h->group;
+    h->has_unrecorded_strays = false;
+    for (size_t i = 0; i < g->config.postgres->count && h->history != PERSIST_HISTORY_SAME; i++) {
+        if (now_ms < h->strays[i].retry_ms || h->history != PERSIST_HISTORY_OTHER) {
+            h->has_unrecorded_strays = true;
+            continue;
+        }
+        enum stray_progress progress = stray_writer_tick(h->strays[i].writer, g->engine, now_ms);
+        h->has_unrecorded_strays = h->has_unrecorded_strays || progress != STRAYS_RECORDED;
+        if (progress == STRAYS_FAILED) {
+            h->strays[i].retry_ms = now_ms + STRAYS_RETRY_MS;
+            log_repeated(&h->trouble, LOG_LEVEL_WARN,
+                         "cannot record the changes since the rollback in PostgreSQL: %s",
+                         stray_writer_error(h->strays[i].writer));
+        }
+    }
+}
+
+void two_histories_tick(struct two_histories *h, uint64_t now_ms)
+{
+    const struct group *g = h->group;
+    if (h->state == FOLLOWING) {
+        return;
+    }
+    update_history(h);
+    /* A lease would destroy the mark of a restore's hold, so that hold must end first. */
+    if (h->state == SELLING && h->history == PERSIST_HISTORY_OTHER &&
+        !engine_is_on_hold(g->engine)) {
+        enter(h, CONFIRMING);
+    } else if (h->state == OVERRULED && h->history == PERSIST_HISTORY_SAME) {
+        enter(h, SELLING);
+    }
+    if (h->state == CONFIRMING) {
+        confirm_leadership(h);
+    } else if (h->state != SELLING) {
+        record_strays(h, now_ms);
+    }
+}
+
+/* ---- what others ask ---- */
+
+bool two_histories_is_undecided(const struct two_histories *h)
+{
+    if (h->state != SELLING) {
+        return h->state == CONFIRMING;
+    }
+    if (h->history == PERSIST_HISTORY_PENDING) {
+        return uv_now(h->group->loop) < h->wait_until_ms;
+    }
+    return h->history == PERSIST_HISTORY_OTHER && !engine_is_on_hold(h->group->engine);
+}
+
+void two_histories_put_status(const struct two_histories *h, Holdfast__NodeStatusResult *status)
+{
+    status->two_histories = h->state == HELD || h->state == OVERRULED;
+    status->history_hold = h->state == HELD;
+    status->unrecorded_strays = h->has_unrecorded_strays;
+}
+
+struct two_histories *two_histories_create(struct group *g)
+{
+    struct two_histories *h = check_calloc(1, sizeof *h);
+    h->group = g;
+    return h;
+}
+
+void two_histories_destroy(struct two_histories *h)
+{
+    enter(h, FOLLOWING);
+    free(h);
+}

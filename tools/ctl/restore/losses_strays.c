@@ -1,0 +1,137 @@
+/* The losses of a second history: what rolled-back nodes did. See losses.h and docs/internals/design/two-histories.md.
+ *
+ * Their new orders are lost orders like any other, and their payments of older orders are repeated. Everything else is only
+ * listed, because both histories may have received the same request, and only a person can tell. */
+#include "base/check.h"
+#include "proto/record/order_id.h"
+#include "tools/ctl/restore/losses.h"
+
+static bool is_placement(const json_t *event)
+{
+    return losses_is_type(event, "order.placed") || losses_is_type(event, "order.exchange_placed");
+}
+
+/* Gives each order of the second history a name: its ID, followed by a number if another order has that ID too. */
+static void name_order(struct losses *l, const char *id, bool is_restored)
+{
+    json_t *name = json_string(id);
+    for (int number = 2; is_restored || json_object_get(l->orders, json_string_value(name)) != NULL;
+         number++) {
+        json_decref(name);
+        name = json_sprintf("%s-%d", id, number);
+        is_restored = false;
+    }
+    json_object_set_new(l->stray_names, id, name);
+}
+
+/* A link to an older order is removed, so that an exchange of that order counts as a lost order of its own. */
+static void rename_links(const struct losses *l, json_t *event)
+{
+    static const char *const links[] = {"order", "replaces", "replaced_by", "paid_with"};
+    for (size_t i = 0; i < ARRAY_COUNT(links); i++) {
+        json_t *name = json_object_get(l->stray_names, losses_text(event, links[i]));
+        if (name != NULL) {
+            json_object_set(event, links[i], name);
+        } else {
+            json_object_del(event, links[i]);
+        }
+    }
+}
+
+/* The restored cluster finds these out by itself. */
+static bool follows_from_state(const json_t *event)
+{
+    bool is_stock_level = strncmp(losses_text(event, "type"), "stock.", strlen("stock.")) == 0 &&
+                          !losses_is_type(event, "stock.changed");
+    return is_stock_level || losses_is_type(event, "order.expired") ||
+           json_object_get(event, "lapsed") != NULL;
+}
+
+static void take_stray(struct losses *l, json_t *event)
+{
+    const char *order = losses_text(event, "order");
+    const json_t *paid = losses_find_event(l, order, "order.paid");
+    bool is_of_order = strncmp(losses_text(event, "type"), "order.", strlen("order.")) == 0;
+    bool is_payment = losses_is_type(event, "order.paid");
+    bool is_same_payment =
+        is_payment && strcmp(losses_text(paid, "payment"), losses_text(event, "payment")) == 0;
+    if (is_of_order && json_object_get(l->stray_names, order) != NULL) {
+        rename_links(l, event);
+        losses_take_event(l, losses_text(event, "order"), event);
+    } else if (is_payment && paid == NULL) {
+        losses_take_event(l, order, event);
+    } else if (!is_same_payment && !follows_from_state(event)) {
+        json_array_append(l->stray_changes, event);
+        l->any = true;
+    }
+}
+
+/* The event that ends an order can name its replacement before that is placed. */
+static void name_orders_of_batch(struct losses *l, size_t first)
+{
+    int64_t index = losses_number(json_array_get(l->strays, first), "index");
+    for (size_t i = first; losses_number(json_array_get(l->strays, i), "index") == index; i++) {
+        const json_t *row = json_array_get(l->strays, i);
+        const json_t *event = json_object_get(row, "payload");
+        if (is_placement(event)) {
+            name_order(l, losses_text(event, "order"),
+                       json_is_true(json_object_get(row, "restored")));
+        }
+    }
+}
+
+void losses_take_strays(struct losses *l)
+{
+    int64_t index = 0;
+    for (size_t i = 0; i < json_array_size(l->strays); i++) {
+        const json_t *row = json_array_get(l->strays, i);
+        if (losses_number(row, "index") != index) {
+            index = losses_number(row, "index");
+            name_orders_of_batch(l, i);
+        }
+        take_stray(l, json_object_get(row, "payload"));
+    }
+}
+
+/* ---- rows ---- */
+
+static void mark_if_reused(const struct losses *l, json_t *row)
+{
+    char id[ORDER_ID_TEXT_SIZE];
+    (void)str_copy(id, sizeof id, str_from(losses_text(row, "id")));
+    if (strlen(losses_text(l->stray_names, id)) > strlen(id)) {
+        losses_describe(row, "; both histories used the ID %s, so check whose payment names it",
+                        id);
+        losses_add_details(row, "{s:s}", "reused_id", id);
+        losses_add_task(row, "review_payment");
+    }
+}
+
+static const char *find_subject(const json_t *event)
+{
+    static const char *const members[] = {"order", "payment", "user", "sale", "sku"};
+    const char *subject = "";
+    for (size_t i = 0; i < ARRAY_COUNT(members) && subject[0] == '\0'; i++) {
+        subject = losses_text(event, members[i]);
+    }
+    return subject;
+}
+
+void losses_list_strays(struct losses *l)
+{
+    for (size_t i = 0; i < json_array_size(l->rows); i++) {
+        json_t *row = json_array_get(l->rows, i);
+        if (strcmp(losses_text(row, "kind"), "order") == 0) {
+            mark_if_reused(l, row);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(l->stray_changes); i++) {
+        json_t *event = json_array_get(l->stray_changes, i);
+        const char *type = losses_text(event, "type");
+        json_t *row = losses_add(
+            l, "other_history", find_subject(event), LOSS_MANUAL,
+            "%s happened on the rolled-back nodes; repeat it if it is still needed", type);
+        losses_set_change(row, "other_history", "{s:s, s:O}", "type", type, "event", event);
+        losses_add_task(row, "repeat_by_hand");
+    }
+}
