@@ -54,7 +54,13 @@ static void step_message(struct driver *d, uint64_t from_id, struct raft_message
     message->server_address = address;
     struct raft_event event = {.type = RAFT_RECEIVE};
     event.receive.message = message;
-    driver_step_or_die(d, &event, "a message");
+    bool appends = message->type == RAFT_APPEND_ENTRIES;
+    int rv = driver_step(d, &event);
+    if (rv == RAFT_SHUTDOWN && appends) {
+        die_contradicted(d, from_id, raft_commit_index(&d->core));
+    } else if (rv != 0) {
+        driver_die("a message", rv);
+    }
 }
 
 /* ---- AppendEntries ---- */

@@ -243,7 +243,9 @@ static void effect_contradicted(void *ctx, uint64_t leader_id, uint64_t index)
     (void)ctx;
     log_error(
         "raft: the log of the leader, node %llu, differs from this node's at or before entry %llu: "
-        "this node was restored from a different backup than node %llu. This node stops. Run "
+        "this node was restored from a different backup than node %llu, or nodes were rolled back. "
+        "This node stops. If 'holdfastctl status' reports another history, keep this node's data "
+        "and follow docs/operations/rollback.md. Otherwise, run "
         "'holdfastctl node rebuild DIR' and start it again to refill it from its peers",
         (unsigned long long)leader_id, (unsigned long long)index, (unsigned long long)leader_id);
     log_exit(1); /* what it holds, threads and all, ends with the process */
