@@ -36,6 +36,8 @@ bool engine_get_denial(const struct engine *e, struct str user, struct denial_vi
 /* What became of the order request with this key, placed or refused, as a replay would tell it; false:
  * nothing is stored. */
 bool engine_get_placed(const struct engine *e, struct str scope, struct str key, struct reply *out);
+/* The same for a command of any kind. */
+bool engine_get_answer(const struct engine *e, struct str scope, struct str key, struct reply *out);
 /* Whether a command with this key, of any kind, was answered: repeated, it changes nothing. */
 bool engine_knows_key(const struct engine *e, struct str scope, struct str key);
 

@@ -275,7 +275,7 @@ bool engine_knows_key(const struct engine *e, struct str scope, struct str key)
     return key_look_up(e, scope, key) != 0;
 }
 
-bool engine_get_placed(const struct engine *e, struct str scope, struct str key, struct reply *out)
+bool engine_get_answer(const struct engine *e, struct str scope, struct str key, struct reply *out)
 {
     uint32_t value = key_look_up(e, scope, key);
     if (value == 0) {
@@ -286,10 +286,16 @@ bool engine_get_placed(const struct engine *e, struct str scope, struct str key,
         placed_reply(e, value, out);
     } else {
         answer_reply(e, value - e->layout.orders_max, out);
-        if (out->result == RESULT_OK && (out->flags & REPLY_ENTERED) == 0) {
-            return false; /* of another command */
-        }
     }
     out->flags |= REPLY_REPLAYED;
     return true;
+}
+
+bool engine_get_placed(const struct engine *e, struct str scope, struct str key, struct reply *out)
+{
+    if (!engine_get_answer(e, scope, key, out)) {
+        return false;
+    }
+    return out->result != RESULT_OK || (out->flags & REPLY_ENTERED) != 0 ||
+           key_look_up(e, scope, key) <= e->layout.orders_max; /* else it is of another command */
 }

@@ -132,7 +132,6 @@ struct exchange {
     struct author author;
     struct {
         int64_t counted, unshipped, sold, deducted;
-        unsigned earlier_totals; /* that a retry has submitted */
         struct str reason;
         struct held_back held;
     } count;                 /* of a stock count: handlers/stock_count.c */

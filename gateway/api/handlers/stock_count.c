@@ -3,9 +3,8 @@
  * `sold` dates a count exactly. Without it, the count was taken between the reading in its ETag and a second reading that
  * is made here. A count with neither is submitted as it is.
  *
- * The second reading can differ in a retry, whose command then gets IDEMPOTENCY_KEY_REUSED. The commands that earlier
- * readings would have produced are then submitted in turn, until the cluster recognises one and replays its response.
- * They change nothing, because the key is taken. If none is recognised, the refusal is passed on. */
+ * The second reading can differ in a retry, whose command then gets IDEMPOTENCY_KEY_REUSED. The stored response tells
+ * the total that the first request submitted. That command is submitted again, so that the cluster verifies and replays it. */
 #include "gateway/api/handlers/handlers.h"
 
 #include <inttypes.h>
@@ -19,9 +18,6 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/dated_count.h"
-
-/* A retry needs at most one attempt for each unit that was sold or refunded since the first request. */
-#define EARLIER_TOTALS_MAX 1000
 
 /* The count as the request states it, less the held-back units. */
 static struct command make_command(struct exchange *x)
@@ -69,24 +65,76 @@ static void counted(struct exchange *x, const struct command *c, const struct re
 
 /* ---- counts that only an ETag dates ---- */
 
+/* A gateway of release 0.5.0 or older submits the count undated. */
+static void replay_undated(struct exchange *x)
+{
+    struct command c = make_command(x);
+    upstream_submit_how(x, &c, UPSTREAM_ALL, counted);
+}
+
+/* Responds, unless the key belongs to another command. Then it prepares the next attempt. */
+static bool respond_unless_reused(struct exchange *x, const struct command *c,
+                                  const struct reply *r)
+{
+    if (r != NULL && r->result == RESULT_IDEMPOTENCY_KEY_REUSED) {
+        x->if_version = c->if_version;
+        return false;
+    }
+    counted(x, c, r);
+    return true;
+}
+
+static void replayed(struct exchange *x, const struct command *c, const struct reply *r)
+{
+    if (!respond_unless_reused(x, c, r)) {
+        replay_undated(x);
+    }
+}
+
+static void take_stored_answer(struct exchange *x, const Holdfast__Response *r)
+{
+    struct reply stored;
+    if (r != NULL && r->status == HOLDFAST__STATUS__STATUS_NOT_FOUND) {
+        replay_undated(x); /* The leader is of release 0.5.0 or older. */
+        return;
+    }
+    if (!upstream_found(x, r)) {
+        return;
+    }
+    CHECK(r != NULL);
+    if (reply_decode(&stored, r->placed.data, r->placed.len) < 0) {
+        replay_undated(x);
+        return;
+    }
+    struct command c = make_command(x);
+    int64_t received = precondition_received(x);
+    /* Whatever the second reading was, the change lies between zero and that of the first reading. */
+    int64_t first_change = dated_count_total(&c, precondition_sold(x)) - received;
+    if (stored.result == RESULT_STALE_VERSION || stored.result == RESULT_INSUFFICIENT_STOCK) {
+        counted(x, &c, &stored);
+    } else if (stored.amount >= MIN(first_change, 0) && stored.amount <= MAX(first_change, 0)) {
+        dated_count_set_total(&c, received + stored.amount);
+        upstream_submit_how(x, &c, UPSTREAM_ALL, replayed);
+    } else {
+        replay_undated(x);
+    }
+}
+
 static void counted_between(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (r == NULL || r->result != RESULT_IDEMPOTENCY_KEY_REUSED) {
-        counted(x, c, r);
+    char scope[SCOPE_SIZE_MAX + 1];
+    char key[KEY_SIZE_MAX + 1];
+    if (respond_unless_reused(x, c, r)) {
         return;
     }
-    struct command earlier = make_command(x);
-    int64_t total = c->stock_count.counted;
-    int64_t earliest = dated_count_total(&earlier, precondition_sold(x));
-    x->if_version = c->if_version;
-    if (total == earliest || x->count.earlier_totals == EARLIER_TOTALS_MAX) {
-        /* A gateway of release 0.5.0 or older submits the count undated. */
-        upstream_submit_how(x, &earlier, UPSTREAM_ALL, counted);
-        return;
-    }
-    x->count.earlier_totals++;
-    dated_count_set_total(&earlier, total < earliest ? total + 1 : total - 1);
-    upstream_submit_how(x, &earlier, UPSTREAM_ALL, counted_between);
+    (void)str_copy(scope, sizeof scope, c->scope);
+    (void)str_copy(key, sizeof key, c->key);
+    Holdfast__GetPlaced get = HOLDFAST__GET_PLACED__INIT;
+    get.scope = scope;
+    get.key = key;
+    get.of_count = true;
+    upstream_read(x, HOLDFAST__REQUEST__BODY_GET_PLACED, &get, UPSTREAM_NEWEST | UPSTREAM_ALL,
+                  take_stored_answer);
 }
 
 static void take_second_reading(struct exchange *x, const Holdfast__Response *r)

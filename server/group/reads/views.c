@@ -316,9 +316,15 @@ static void answer_placed(struct answer *a)
 {
     struct reply reply;
     const Holdfast__GetPlaced *get = a->request->get_placed;
-    if (!engine_get_placed(a->engine, str_from(get->scope), str_from(get->key), &reply)) {
+    struct str scope = str_from(get->scope), key = str_from(get->key);
+    bool found = get->of_count ? engine_get_answer(a->engine, scope, key, &reply)
+                               : engine_get_placed(a->engine, scope, key, &reply);
+    if (!found) {
         refuse(a, HOLDFAST__STATUS__STATUS_NOT_FOUND, "no order request has this idempotency key");
         return;
+    }
+    if (get->of_count && reply.result == RESULT_OK) { /* the key may be another command's */
+        reply = (struct reply){.result = RESULT_OK, .amount = reply.amount};
     }
     uint8_t *bytes = arena_alloc(a->arena, REPLY_SIZE);
     reply_encode(&reply, bytes);

@@ -27,6 +27,7 @@ static union {
     uint64_t ids[PAGE];
     struct sale_page page;
     struct draw_list_view draw_list;
+    struct event_stamp stamp;
     struct reply reply;
     struct engine_stats stats;
     struct command_limits limits;
@@ -98,6 +99,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(get_order, engine_get_order(e, a->number, out.orders)) \
     VALUE(get_eligibility, engine_get_eligibility(e, a->id, a->user, out.eligibilities)) \
     VALUE(get_entry, engine_get_entry(e, a->id, a->user, out.entries)) \
+    VALUE(get_answer, engine_get_answer(e, a->user, a->id, &out.reply)) \
     VALUE(get_placed, engine_get_placed(e, a->user, a->id, &out.reply)) \
     VALUE(knows_key, engine_knows_key(e, a->user, a->id)) \
     VALUE(find_buyer_order, engine_find_buyer_order(e, a->id, a->user)) \
@@ -117,6 +119,8 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(find_referring_orders, engine_find_referring_orders(e, &a->filter, out.ids, PAGE)) \
     VALUE(find_holders, engine_find_holders(e, a->id, &a->filter, out.ids, PAGE)) \
     VALUE(find_fresh_orders, engine_find_fresh_orders(e, &a->filter, engine_events_acked(e, 0), out.ids, PAGE, &counted, &cursor)) \
+    VALUE(get_event_stamp, engine_get_event_stamp(e, engine_events_first(e), &out.stamp)) \
+    VALUE(compare_event, engine_compare_event(e, (struct event_stamp){.sequence = engine_events_first(e)})) \
     VALUE(read_events, engine_read_events(e, engine_events_first(e), out.events, PAGE)) \
     VALUE(read_audit_log, engine_read_audit_log(e, 0, out.audits, PAGE)) \
     VALUE(read_audit_log_after, engine_read_audit_log_after(e, 0, out.audits, PAGE)) \

@@ -134,6 +134,16 @@ def test_retries_with_an_etag(shelf):
     assert shelf.received() == 12
 
 
+def test_retry_after_a_refund(shelf):
+    count = {"etag": shelf.etag(), "key": "refunded", "counted": 6, "unshipped": 0}
+    order = shelf.sell(2)
+    first = shelf.count(**count)
+    assert first["change"] == -2
+    shelf.refund(order)
+    assert shelf.count(**count) == first
+    assert shelf.received() == 8
+
+
 def test_etags_of_earlier_releases(shelf):
     shelf.sell(2)
     etag = shelf.etag()
