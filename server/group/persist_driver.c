@@ -27,9 +27,9 @@ struct feed { /* of one server */
     bool look;             /* whether it lacks something that it had acknowledged */
     bool held[SHARDS_MAX]; /* shards that lie there, as it said last in this lead */
     bool loss_noted;       /* the persister was told of a loss since writing began */
-    enum { NOT_COMPARED, OWN_HISTORY, OTHER_HISTORY } verdict; /* the last one in this lead */
-    struct feed *rival; /* says that it has one of them, too; NULL: none */
-    uint32_t disputed;  /* that shard */
+    bool has_own_history;  /* by the last comparison in this lead */
+    struct feed *rival;    /* says that it has one of them, too; NULL: none */
+    uint32_t disputed;     /* that shard */
 };
 
 struct persist_driver {
@@ -154,8 +154,8 @@ static bool is_own_cb(void *ctx, const struct persister_witness *witness)
     uint64_t last = engine_events_next(d->engine) - 1;
     enum event_comparison newest = engine_compare_event(d->engine, witness->newest);
     bool is_own = witness->sequence <= last && newest != EVENT_IS_FOREIGN;
-    feed->verdict = is_own ? OWN_HISTORY : OTHER_HISTORY;
-    if (newest == EVENT_IS_SAME && witness->newest.sequence == witness->sequence) {
+    feed->has_own_history = is_own;
+    if (is_own && newest == EVENT_IS_SAME) {
         /* A backup may have rolled the database beyond what was offered to it. */
         persister_set_ceiling(d->persisters[feed - d->feeds], last);
     }
@@ -282,12 +282,10 @@ static void set_ceiling(const struct persist_driver *d, const struct engine *e)
 /* Events that another server has, and that have left the engine, are passed over. */
 static void offer(struct persist_driver *d, struct engine *e)
 {
-    d->views_count = 0;
-    for (size_t i = 0; i < d->count; i++) {
-        if (d->feeds[i].verdict == OTHER_HISTORY) {
-            return; /* the other servers must not get a part of this one */
-        }
+    if (d->count > 1 && persist_driver_history(d, e) == PERSIST_HISTORY_OTHER) {
+        return; /* the other servers must not get a part of this history */
     }
+    d->views_count = 0;
     for (size_t i = 0; i < d->count; i++) {
         struct feed *feed = &d->feeds[i];
         if (feed->want == 0 || is_disputed(d, feed) || !is_believed(d, e, feed)) {
@@ -396,7 +394,7 @@ bool persist_driver_get_status(const struct persist_driver *d, size_t server,
 
 bool persist_driver_has_compared(const struct persist_driver *d, size_t server)
 {
-    return d->feeds[server].verdict == OWN_HISTORY;
+    return d->feeds[server].has_own_history;
 }
 
 static enum persist_history find_history(const struct persist_driver *d, size_t server)
@@ -412,7 +410,8 @@ static enum persist_history find_history(const struct persist_driver *d, size_t 
     if (persist_driver_has_compared(d, server)) {
         return PERSIST_HISTORY_SAME;
     }
-    return status.error[0] != '\0' ? PERSIST_HISTORY_UNKNOWN : PERSIST_HISTORY_PENDING;
+    bool has_refused = status.error[0] != '\0' && status.schema != 0;
+    return has_refused ? PERSIST_HISTORY_UNKNOWN : PERSIST_HISTORY_PENDING;
 }
 
 enum persist_history persist_driver_history(const struct persist_driver *d, const struct engine *e)

@@ -27,8 +27,8 @@ struct engine;
 /* What the servers have shown in this leadership. A later value outweighs an earlier one. */
 enum persist_history {
     PERSIST_HISTORY_SAME,    /* this cluster's own history, or it has no database */
-    PERSIST_HISTORY_UNKNOWN, /* a server could not be compared */
-    PERSIST_HISTORY_PENDING, /* the first attempt at a server is under way */
+    PERSIST_HISTORY_UNKNOWN, /* a server has answered, but could not be compared */
+    PERSIST_HISTORY_PENDING, /* a server has not answered yet */
     PERSIST_HISTORY_OTHER,   /* events or a later leader that this node does not know of */
 };
 

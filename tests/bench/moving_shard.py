@@ -21,6 +21,7 @@ PART = 100_000  # orders that are written at once
 
 
 def fill(sql, first, last):
+    """The events have numbers below 1, or the leader would take them for another history."""
     numbers = f"generate_series({first}, {last}) AS n"
     order = f"(n::bigint << 22) + {SHARD}"
     sql(f"""INSERT INTO holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, created_index,
@@ -30,7 +31,7 @@ def fill(sql, first, last):
             SELECT {order}, {SHARD}, 1, 1, 250, 'A' FROM {numbers};
         INSERT INTO holdfast.outbox (id, aggregatetype, aggregateid, type, payload, shard, log_index, sequence, created_at)
             SELECT gen_random_uuid(), 'order', n, 'order.placed', jsonb_build_object('order_id', n, 'sale_id', 'launch'),
-                {SHARD}, n, n, now() FROM {numbers}""")
+                {SHARD}, n, 1 - n, now() FROM {numbers}""")
 
 
 def main():

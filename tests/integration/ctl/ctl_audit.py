@@ -190,6 +190,8 @@ class TheAudit(Case):
                 verdicts = self.audit(FAILURE, "--wait", "3s")
             finally:
                 CLUSTER.sql(undo)
+            wait("the persister", lambda: CLUSTER.ctl_succeeds("persist", "status"))
+            CLUSTER.ctl("cluster", "resume", "--overrule", "--yes")  # A new leader takes a raised watermark for a rollback.
             self.green()
             return verdicts.get(("watermarks", "PostgreSQL"))
 

@@ -137,7 +137,7 @@ def sell_in_both(shop):
         host.ctl("order", "cancel", second)
         buy(host, "ann")
         host.ctl("sku", "put", "B")
-        while host.ctl_json("endpoint", "status")[0]["commit_index"] < 150:  # Log indexes alone cannot tell the histories apart.
+        while host.ctl_json("endpoint", "status")[0]["commit_index"] < 70:  # Log indexes alone cannot tell the histories apart.
             host.ctl("sku", "put", "B", "--title", uuid.uuid4().hex)
         host.ctl("sku", "adjust", "B", "+1")
         persist(host)
