@@ -1108,8 +1108,7 @@ export interface paths {
          *     `counted + sold - unshipped`, whatever was ordered in the meantime.
          *
          *     With only the ETag, the count may date from any time between that `GET` and this request. Of the changes that are
-         *     possible in this period, the one nearest to zero is applied, so orders can hide a loss. If a refund or more than 1,000
-         *     sold units lie between such a count and its retry, the retry can get `IDEMPOTENCY_KEY_REUSED`, and changes nothing.
+         *     possible in this period, the one nearest to zero is applied, so orders can hide a loss.
          *     **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
          *
          *     With `If-Match`, the request is refused if the SKU's `received` or definition has changed in the meantime. Orders,
