@@ -24,7 +24,8 @@
 #include "server/group/chunk_source.h"
 #include "server/group/copies/audit_copy.h"
 #include "server/group/copies/draw_copy.h"
-#include "server/group/hold.h"
+#include "server/group/holds/hold.h"
+#include "server/group/holds/two_histories.h"
 #include "server/group/install.h"
 #include "server/group/members.h"
 #include "server/group/reads/order_reads.h"
@@ -32,7 +33,6 @@
 #include "server/group/recalls.h"
 #include "server/group/settings.h"
 #include "server/group/snapshots.h"
-#include "server/group/two_histories.h"
 #include "storage/postgres/reader/archive.h"
 
 /* ---- hooks of the replica ---- */

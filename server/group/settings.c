@@ -24,7 +24,7 @@
 #include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
-#include "server/group/hold.h"
+#include "server/group/holds/hold.h"
 #include "storage/postgres/schema/schema_look.h"
 
 #define MESSAGE_SIZE 240 /* group_respond_status cuts at 256 */

@@ -6,7 +6,7 @@
  *
  * Failure modes: not leading → NOT_LEADER with a hint, or the leader's answer if the caller asks for it
  * (pass_on.h); no room → BUSY for each command that did not fit; the disk is short of space → LOW_SPACE
- * for what grows the state; on hold after a restore → ON_HOLD (group/hold.h); of a kind beyond the format in force → UNSUPPORTED for that command; not
+ * for what grows the state; on hold after a restore → ON_HOLD (group/holds/hold.h); of a kind beyond the format in force → UNSUPPORTED for that command; not
  * well-formed, or a kind that only the node itself may propose → MALFORMED for that command. A session
  * whose output is full is closed: its client tries again with the same keys. */
 #include "server/session/session.h"
@@ -28,7 +28,7 @@
 #include "proto/node/submit_frame.h"
 #include "proto/node/submit_times.h"
 #include "server/group/copies/audit_copy.h"
-#include "server/group/hold.h"
+#include "server/group/holds/hold.h"
 #include "server/group/recalls.h"
 #include "server/health/disk_guard.h"
 #include "server/node_internal.h"

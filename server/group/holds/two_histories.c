@@ -2,7 +2,7 @@
  *
  * The mark of the hold is a lease of the shortest duration. Every data format can store it, and it lasts exactly as long as
  * cluster time stands still. */
-#include "server/group/two_histories.h"
+#include "server/group/holds/two_histories.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "engine/state/status.h"
-#include "server/group/hold.h"
+#include "server/group/holds/hold.h"
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/writer/stray_writer.h"
 

@@ -1,5 +1,5 @@
 /* See hold.h. */
-#include "server/group/hold.h"
+#include "server/group/holds/hold.h"
 
 #include "base/check.h"
 #include "engine/state/status.h"
