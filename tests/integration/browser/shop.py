@@ -127,7 +127,7 @@ def check_dashboard(driver, base):
 
     wait("the cluster is healthy", lambda: headline() == "Accepting orders. There are payments to refund.")
     assert ctl("status")["status"] == "healthy"
-    wait("the gift is shown", lambda: driver.find_element(By.CLASS_NAME, "money").text.split("\n")[-1] == "¥5,000")
+    wait("the gift is shown", lambda: driver.find_element(By.CSS_SELECTOR, ".money ul").text.split("\n")[-1] == "¥5,000")
     check_sinks(driver)
     wait("the warehouse is forgotten", lambda: headline() == "Accepting orders. There are payments to refund.")
     for action, after in (("Pause", "paused"), ("Resume", "open")):
