@@ -50,7 +50,8 @@ def persist(host):
 
 
 def refuses_orders(host):
-    host.ctl("order", "place", "s", "--user", "refused", "--line", "A", "--timeout", "60s", status=REFUSED, says="has not resumed")
+    host.ctl("order", "place", "s", "--user", "refused", "--line", "A", "--timeout", "60s",
+             status=REFUSED, says="has not resumed")
 
 
 def wait_for_advice(host):
@@ -62,7 +63,8 @@ def wait_for_advice(host):
 
 def recover(shop, host, *more, **how):
     wait("the end of the old nodes", lambda: not psql(
-        shop.url, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'holdfast persister'"))
+        shop.url, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database()"
+                  " AND application_name = 'holdfast persister'"))
     return host.recover(host.dir / "backup", *more, **how)
 
 
@@ -93,7 +95,15 @@ def open_shop(shop, prepare=lambda host: None, **how):
 
 def history(shop):
     return psql(shop.url, "SELECT (SELECT array_agg(x ORDER BY sequence) FROM holdfast.outbox x),"
-                          " (SELECT array_agg(w ORDER BY shard) FROM holdfast.watermark w), (SELECT max(id) FROM holdfast.audit_log)")
+                          " (SELECT array_agg(w ORDER BY shard) FROM holdfast.watermark w),"
+                          " (SELECT max(id) FROM holdfast.audit_log)")
+
+
+def pass_log_index(shop, host):
+    """Lets the log grow beyond the database's last index, without any event."""
+    last = int(psql(shop.url, "SELECT max(log_index) FROM holdfast.watermark"))
+    while host.ctl_json("endpoint", "status")[0]["commit_index"] <= last:
+        host.ctl("denylist", "add", uuid.uuid4().hex, "--yes")
 
 
 def test_hold_and_recovery(shop):
@@ -113,9 +123,7 @@ def test_hold_and_recovery(shop):
         refuses_orders(host)
     with host.running():  # Its term is now above the database's.
         wait_for_advice(host)
-        last = int(psql(shop.url, "SELECT max(log_index) FROM holdfast.watermark"))
-        while host.ctl_json("endpoint", "status")[0]["commit_index"] <= last:
-            host.ctl("denylist", "add", uuid.uuid4().hex)
+        pass_log_index(shop, host)
         host.copy_backup("followed")
     assert history(shop) == written
     recover(shop, host, says="different histories")
@@ -235,6 +243,21 @@ def test_reused_order_ids(shop):
         assert host.ctl_json("sku", "get", "B")["available"] == left
         host.ctl("cluster", "apply-losses", "losses.json", "--release", reused, "--release", f"{reused}-2", "--yes")
         assert host.ctl_json("sku", "get", "B")["available"] == left + 2
+
+
+def test_without_a_continuous_backup(shop):
+    """A snapshot from the hold has a higher log index than the lost order."""
+    host, disk, _ = open_shop(shop)
+    with host.running():
+        buy(host, "ann")
+        persist(host)
+    roll_back(host, disk, with_backup=True)
+    with host.running():
+        refuses_orders(host)  # even the first one after the start
+        pass_log_index(shop, host)
+        host.ctl("snapshot", "save", "held.snapshot")
+    adoption = host.ctl_json("persist", "adopt", "held.snapshot", "--cluster-id", uuid.uuid4(), "--dry-run", "--timeout", "5s")
+    assert (adoption["orders"], adoption["payments"]) == (1, 1), adoption
 
 
 def test_a_rollback_that_lost_nothing(shop):
