@@ -24,11 +24,11 @@
 #include "engine/orders/idempotency.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
-#include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
 #include "engine/payments/payment_progress.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/order_refund.h"
 #include "engine/state/derived.h"
 
 #define PLATFORM "platform" /* who refunds, where events and the ledger of stock name somebody */

@@ -21,12 +21,12 @@
 #include "engine/payments/payment_regain.h"
 
 #include "engine/event_queue.h"
-#include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
 #include "engine/payments/payment_progress.h"
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/order_refund.h"
 
 uint32_t refund_total_find(const struct engine *e, struct hash128 key)
 {

@@ -18,10 +18,10 @@
 #include "engine/sales/rehearsal.h"
 
 #include "engine/event_queue.h"
-#include "engine/orders/order_refund.h"
-#include "engine/orders/order_restock.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment.h"
+#include "engine/refunds/order_refund.h"
+#include "engine/refunds/order_restock.h"
 #include "engine/sales/draw.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/entry.h"

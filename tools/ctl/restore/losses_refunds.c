@@ -244,7 +244,7 @@ bool losses_is_lost_delivery(const struct losses *l, const json_t *event)
 }
 
 /* A restock after the order's last refund makes its units count as sold again, and refunds them anew without money
- * (engine/orders/order_restock.c). These events become one row. Returns whether this event is one of them. */
+ * (engine/refunds/order_restock.c). These events become one row. Returns whether this event is one of them. */
 static bool list_restock(struct losses *l, const char *order, const json_t *event, bool in_cluster)
 {
     if (restores_units(event)) {

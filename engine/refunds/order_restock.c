@@ -8,14 +8,14 @@
  *
  * Clearing a rehearsal restocks all of them, and also those of partial refunds and exchanges. Only orders of a rehearsal keep
  * count of the latter, at most WRITE_OFFS_MAX of them. They stay in memory for as long as their sale can be cleared, so a recall need not know the count. */
-#include "engine/orders/order_restock.h"
+#include "engine/refunds/order_restock.h"
 
 #include "engine/event_queue.h"
 #include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
-#include "engine/orders/order_refund.h"
 #include "engine/orders/order_settle.h"
+#include "engine/refunds/order_refund.h"
 #include "engine/sales/parts.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"

@@ -5,7 +5,7 @@
  *
  * Without that share, a buyer could return the discounted half of an order for its full price.
  * Charges are not divided, because holdfast cannot tell tax from delivery. */
-#include "engine/orders/refund_plan.h"
+#include "engine/refunds/refund_plan.h"
 
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/order_archive.h"

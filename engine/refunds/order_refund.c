@@ -16,16 +16,16 @@
  * Restocked units are not restored, because they may have been sold since. Before format 6, a
  * won dispute also restores units whose chargeback only offset missing ones, and these must be
  * written off again. */
-#include "engine/orders/order_refund.h"
+#include "engine/refunds/order_refund.h"
 
 #include "engine/event_queue.h"
 #include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
-#include "engine/orders/order_restock.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/order_restock.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"

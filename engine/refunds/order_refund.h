@@ -2,7 +2,7 @@
 #ifndef ENGINE_ORDER_REFUND_H
 #define ENGINE_ORDER_REFUND_H
 
-#include "engine/orders/refund_plan.h"
+#include "engine/refunds/refund_plan.h"
 #include "engine/sales/stock_change.h"
 #include "engine/state/state.h"
 

@@ -2,7 +2,7 @@
 #ifndef ENGINE_REFUND_PLAN_H
 #define ENGINE_REFUND_PLAN_H
 
-#include "engine/orders/unit_worth.h"
+#include "engine/refunds/unit_worth.h"
 
 /* Finds both orders of a pair from either. Returns RESULT_OK, or the refusal of an order that is not in memory. If the order with the units can
  * never come back into memory, both slots are that of the order with the payment. */

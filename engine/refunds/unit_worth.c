@@ -1,6 +1,6 @@
 /* A refund of an amount does not say what it was for. Since format 7, it counts against the units as far as their price has
  * fallen, and beyond that as returned charges or goodwill. docs/internals/design/sales.md. */
-#include "engine/orders/unit_worth.h"
+#include "engine/refunds/unit_worth.h"
 
 #include "engine/orders/order_extras.h"
 #include "engine/sales/sale.h"

@@ -10,10 +10,10 @@
  *
  * Since format 7, a buyer gets more units only for money that the order still holds: not for a discount, and not for money that
  * was refunded. Goodwill spoils no exchange for as many units (unit_worth.c). */
-#include "engine/orders/exchange_price.h"
+#include "engine/refunds/exchange_price.h"
 
 #include "engine/orders/order_extras.h"
-#include "engine/orders/unit_worth.h"
+#include "engine/refunds/unit_worth.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 

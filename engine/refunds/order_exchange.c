@@ -15,22 +15,22 @@
  * A sale's orders_placed and orders_paid count the new order too, as its rows do. An order that
  * has a successor cannot be closed to exchanges, so a shop that closes before it ships never
  * ships units that were given back. */
-#include "engine/orders/order_exchange.h"
+#include "engine/refunds/order_exchange.h"
 
 #include "engine/event_queue.h"
 #include "engine/orders/demand.h"
-#include "engine/orders/exchange_price.h"
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_place.h"
-#include "engine/orders/order_refund.h"
 #include "engine/orders/order_replace.h"
-#include "engine/orders/order_restock.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
-#include "engine/orders/refund_plan.h"
+#include "engine/refunds/exchange_price.h"
+#include "engine/refunds/order_refund.h"
+#include "engine/refunds/order_restock.h"
+#include "engine/refunds/refund_plan.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
