@@ -79,7 +79,8 @@ void audit_log_add(struct engine *e, const struct command *c, const struct reply
     struct audit_details details;
     /* Since format 6, an exchange that succeeded reports what it waived, and not what it was allowed to. */
     bool may_waive = c->kind == COMMAND_ORDER_EXCHANGE && c->order_exchange.waive_difference;
-    bool knows_sum = may_waive && r->result == RESULT_OK && format_in_force(e, 6);
+    bool knows_sum =
+        may_waive && r->result == RESULT_OK && rule_in_force(e, RULE_AUDIT_KEEPS_AMOUNTS);
     audit_details_describe(c, r, knows_sum ? e->waived > 0 : may_waive, &details, &texts);
     uint64_t number = ++scalars_edit(e, 0)->audit_entries;
     struct audit_entry *entry = audit_entry_edit(e, slot_of(number));
@@ -94,7 +95,7 @@ void audit_log_add(struct engine *e, const struct command *c, const struct reply
         .outcome = note ? c->note.outcome : r->result,
     };
     set_amount(entry, c, r);
-    if (c->kind == COMMAND_DENY_PUT && format_in_force(e, 6)) {
+    if (c->kind == COMMAND_DENY_PUT && rule_in_force(e, RULE_AUDIT_KEEPS_AMOUNTS)) {
         entry->amount = c->deny.until_ms; /* so that a restore can repeat it with its end */
     }
     if (knows_sum && e->waived > 0) { /* such an exchange gives nothing back */
@@ -178,8 +179,9 @@ static struct str rename_owner(const struct engine *e, struct str credential, st
                                const struct command *c, char memory[static RENAMED_SIZE_MAX])
 {
     struct str person = c->author_erase.person, pseudonym = c->author_erase.pseudonym;
-    if (format_in_force(e, 5) ? !str_equal(owner, person)
-                              : !person_format_4_renames(credential, person)) {
+    if (rule_in_force(e, RULE_ERASURE_CHECKS_OWNER)
+            ? !str_equal(owner, person)
+            : !person_format_4_renames(credential, person)) {
         return credential;
     }
     uint32_t kind = credential.len - person.len;

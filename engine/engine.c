@@ -89,7 +89,7 @@ void engine_populate(struct engine *e)
 {
     if (e->memory.base != NULL) {
         pages_populate(e->memory.base, e->memory.size);
-        if (format_in_force(e, 2)) {
+        if (rule_in_force(e, RULE_LATER_TABLES)) {
             pages_populate(e->later_memory.base, e->later_memory.size);
         }
     }
@@ -175,12 +175,18 @@ void engine_try_limits(const struct command_limits *limits, uint32_t shards)
 static enum result run(struct engine *e, const struct intent *in, struct reply *r)
 {
     const struct command *c = &in->command;
-    if (!precondition_holds(e, c, r)) {
+    if (c->if_version != 0 && !precondition_holds(e, c, r)) {
         return RESULT_STALE_VERSION;
     }
     if (in->archived != 0) {
         r->order = in->archived;
         return RESULT_ARCHIVED;
+    }
+    if (e->root->format < FORMAT_NEWEST && !command_can_be_applied(c, (uint32_t)e->root->format)) {
+        if (c->kind == COMMAND_ORDER_RECALL) { /* each of its replies names the order */
+            r->order = c->order_recall.order.id;
+        }
+        return RESULT_INVALID;
     }
     switch (c->kind) {
     case COMMAND_INIT:
@@ -417,7 +423,8 @@ static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
         in->command.kind == COMMAND_ORDER_PLACE; /* if it succeeds, the order is the key */
     bool only_places = placing && !in->command.order_place.or_line;
     /* A payment is known without an answer, by the key in its order or in the list of those to return. */
-    bool reports = command_reports_payment(&in->command) && format_in_force(e, 2);
+    bool reports =
+        command_reports_payment(&in->command) && rule_in_force(e, RULE_PAYMENTS_ARE_LISTED);
     if (keyed && !only_places && !reports && e->root->initialized != 0 &&
         !idempotency_has_room(e, false)) {
         r->result = (uint8_t)refuse_capacity(r, LIMIT_IDEMPOTENCY);
@@ -425,7 +432,7 @@ static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
     }
     r->result = (uint8_t)run(e, in, r);
     if (e->about.sku != 0) {
-        bool said = r->result == RESULT_SOLD_OUT && format_in_force(e, 2);
+        bool said = r->result == RESULT_SOLD_OUT && rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS);
         int64_t to_order = r->available;
         stock_witness(e, e->about.sku, r);
         r->available = said ? to_order : r->available;
@@ -459,7 +466,7 @@ static void apply_command(struct engine *e, struct intent *in, struct reply *r)
         hash_intent(e, in);
     }
     /* Not when it is decoded: the format may be raised before it. */
-    if (in->hashed && in->command.key.len > 0 && format_in_force(e, 2)) {
+    if (in->hashed && in->command.key.len > 0 && rule_in_force(e, RULE_ORDER_LINES_ARE_SUMMED)) {
         fingerprint_unite_lines(e, in);
     }
     in->archived = 0;
@@ -525,7 +532,7 @@ void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t si
     CHECK(index > e->root->index);
     CHECK(b.leader_time_ms >= 0 && b.leader_time_ms <= TIME_MS_MAX);
     table_edit(&e->tables.table[TABLE_ROOT], 0); /* e->root may be written until the end */
-    if (index - e->root->index >= RESTORE_GAP_MIN && format_in_force(e, 6)) {
+    if (index - e->root->index >= RESTORE_GAP_MIN && rule_in_force(e, RULE_PAYMENTS_GET_REVIEWS)) {
         orders_note_restore(e, index);
     }
     e->root->index = index;

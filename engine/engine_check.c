@@ -78,10 +78,12 @@ static void count_text(struct audit *a, uint32_t reference)
 static void check_refunded(struct audit *a, uint32_t slot, const struct order *o, int64_t price,
                            uint32_t units_left)
 {
-    int64_t amount = format_in_force(a->e, 2) ? order_more_at(a->e, slot)->refunded_amount : 0;
+    int64_t amount = rule_in_force(a->e, RULE_REFUNDS_ARE_SUMMED)
+                         ? order_more_at(a->e, slot)->refunded_amount
+                         : 0;
     bool ever_paid =
         o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
-    bool fits = (amount >= price && units_left > 0) || format_in_force(a->e, 3);
+    bool fits = (amount >= price && units_left > 0) || rule_in_force(a->e, RULE_REFUNDS_CAN_FAIL);
     expect(a, amount >= 0 && amount <= o->amount && fits, "order %#lx: the refunded amount",
            (unsigned long)o->id);
     expect(a, amount == 0 || ever_paid, "order %#lx was refunded, not paid", (unsigned long)o->id);
@@ -133,8 +135,8 @@ static void check_order(struct audit *a, uint32_t slot, const struct order *o)
     a->pending += pending ? 1 : 0;
     expect(a, !pending || o->due_ms == o->pay_by_ms, "deadline of order %#lx",
            (unsigned long)o->id);
-    expect(a, order_has_key(o) || format_in_force(e, 2), "order %#lx has no key",
-           (unsigned long)o->id);
+    expect(a, order_has_key(o) || rule_in_force(e, RULE_ORDERS_ARE_RECALLED),
+           "order %#lx has no key", (unsigned long)o->id);
     expect(a, (o->last_event != 0 || !order_has_key(o)) && o->last_event < e->root->event_next,
            "events of order %#lx", (unsigned long)o->id);
 }
@@ -149,10 +151,11 @@ static void check_details(struct audit *a, uint32_t slot, const struct order *o)
                (d->placed_pay_by_ms == 0 && d->reference_size == 0 && d->replaces == 0 &&
                 d->replaced_by == 0),
            "order %#lx has details, and no mark that says so", (unsigned long)o->id);
-    expect(a,
-           d->placed_pay_by_ms == 0 || d->placed_pay_by_ms < o->pay_by_ms ||
-               (d->placed_pay_by_ms == o->pay_by_ms && format_in_force(e, 5)),
-           "order %#lx was extended to an earlier time", (unsigned long)o->id);
+    expect(
+        a,
+        d->placed_pay_by_ms == 0 || d->placed_pay_by_ms < o->pay_by_ms ||
+            (d->placed_pay_by_ms == o->pay_by_ms && rule_in_force(e, RULE_PENDING_PAYMENT_HOLDS)),
+        "order %#lx was extended to an earlier time", (unsigned long)o->id);
     expect(a, reference.len > 0 || (d->newer == 0 && d->older == 0),
            "order %#lx is chained without a reference", (unsigned long)o->id);
     expect(a,
@@ -175,7 +178,7 @@ static void check_details(struct audit *a, uint32_t slot, const struct order *o)
            "order %#lx comes from an exchange, and costs money", (unsigned long)o->id);
     expect(a,
            d->replaced_by == 0 || o->status == ORDER_CANCELLED ||
-               (order_was_exchanged(e, slot) && format_in_force(e, 5)),
+               (order_was_exchanged(e, slot) && rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED)),
            "order %#lx was replaced, and is %s", (unsigned long)o->id,
            order_status_name((enum order_status)o->status));
 }
@@ -192,7 +195,7 @@ static void check_payment(struct audit *a, uint32_t slot, const struct order *o)
     bool listed = returnable != 0 && returnable_at(a->e, returnable)->order == o->id;
     /* What came too late under format 1 is in no list. */
     bool may_lack = order_id_index(o->id) < format_2_since(a->e);
-    bool came_again = o->status == ORDER_REFUNDED && format_in_force(a->e, 3);
+    bool came_again = o->status == ORDER_REFUNDED && rule_in_force(a->e, RULE_REFUNDS_CAN_FAIL);
     expect(a, o->status == ORDER_REFUND_DUE ? listed || may_lack : !listed || came_again,
            "the payment of order %#lx is %s", (unsigned long)o->id,
            listed ? "to be returned, too" : "not to be returned");
@@ -218,7 +221,8 @@ static void check_returns(struct audit *a)
     for (uint32_t i = 1; i <= refund_note_used(e); i++) {
         const struct refund_note *n = refund_note_at(e, i);
         expect(a, refund_note_find(e, n->key) == i, "there are two notes of refund %u", i);
-        expect(a, n->amount > 0 || format_in_force(e, 3), "refund %u is of nothing", i);
+        expect(a, n->amount > 0 || rule_in_force(e, RULE_REFUNDS_CAN_FAIL),
+               "refund %u is of nothing", i);
     }
     for (uint32_t i = 1; i <= refund_total_used(e); i++) {
         const struct refund_total *t = refund_total_at(e, i);

@@ -49,7 +49,8 @@ bool event_room_for(const struct engine *e, int64_t events)
 /* The first event that is in memory. */
 static uint64_t oldest(const struct engine *e)
 {
-    return format_in_force(e, 3) ? scalars_at(e, 0)->event_oldest : e->root->event_first;
+    return rule_in_force(e, RULE_EVENTS_ARE_KEPT) ? scalars_at(e, 0)->event_oldest
+                                                  : e->root->event_first;
 }
 
 /* Its record, and what belongs to it alone. */
@@ -148,7 +149,8 @@ struct event_stock *event_stock_describe(struct engine *e, uint32_t sku)
 void event_set_by(struct engine *e, const struct command *c)
 {
     struct str scope = c->scope; /* "k:" and the key's name */
-    if (!format_in_force(e, 2) || scope.len <= 2 || memcmp(scope.ptr, "k:", 2) != 0) {
+    if (!rule_in_force(e, RULE_EVENTS_NAME_THE_KEY) || scope.len <= 2 ||
+        memcmp(scope.ptr, "k:", 2) != 0) {
         return;
     }
     struct event_by *by = event_by_edit(e, event_newest(e));
@@ -251,7 +253,7 @@ void event_trim(struct engine *e, uint32_t events_max)
     for (uint32_t i = 0; i < events_max && event_trimmable(e); i++) {
         uint32_t member = event_at(e, event_slot(e, e->root->event_first))->member;
         uint32_t sale = member != 0 ? member_at(e, member)->sale : 0;
-        if (!format_in_force(e, 3)) {
+        if (!rule_in_force(e, RULE_EVENTS_ARE_KEPT)) {
             erase(e, e->root->event_first);
         }
         e->root->event_first++;
@@ -277,7 +279,7 @@ bool event_release(struct engine *e, uint64_t last)
  * again: then nothing changes, and the leader says so (server/group/persist_driver.c). */
 static void go_back(struct engine *e, uint32_t shard, uint64_t sequence)
 {
-    if (!format_in_force(e, 3) || sequence + 1 < oldest(e)) {
+    if (!rule_in_force(e, RULE_EVENTS_ARE_KEPT) || sequence + 1 < oldest(e)) {
         return;
     }
     watermark_edit(e, shard)->acked = sequence;

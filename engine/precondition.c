@@ -73,9 +73,6 @@ static bool is_there(const struct engine *e, const struct command *c)
 bool precondition_holds(struct engine *e, const struct command *c, struct reply *r)
 {
     uint64_t order = command_order(c);
-    if (c->if_version == 0) {
-        return true;
-    }
     if (order != 0) {
         return order_holds(e, order, command_owner(c), c, r);
     }

@@ -1,12 +1,16 @@
 /* format_rules: the rules that data formats 7 and later introduce, by name.
  *
  * Code asks for a rule with rule_in_force (engine/state/state.h) or format_has_rule. While a rule is not in force, the
- * behaviour beside it applies. docs/reference/compatibility.md describes both for users. */
+ * behaviour beside it applies. docs/reference/compatibility.md describes both for users.
+ *
+ * A new command or field needs no rule to be refused in older formats: see command/command_format.c. */
 #ifndef PROTO_FORMAT_RULES_H
 #define PROTO_FORMAT_RULES_H
 
 #include <stdbool.h>
 #include <stdint.h>
+
+#include "proto/format_rules_early.h"
 
 /* clang-format off */
 #define FORMAT_RULES(RULE) \
@@ -29,14 +33,15 @@
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,
-enum format_rule { FORMAT_RULES(RULE_NAME) };
+/* The early rules come last, so that the others can index an array made from FORMAT_RULES. */
+enum format_rule { FORMAT_RULES(RULE_NAME) FORMAT_RULES_EARLY(RULE_NAME) };
 #undef RULE_NAME
 
 /* The format that introduces a rule. */
 static inline uint32_t rule_format(enum format_rule rule)
 {
 #define RULE_FORMAT(name, format, before) (format),
-    static const uint8_t formats[] = {FORMAT_RULES(RULE_FORMAT)};
+    static const uint8_t formats[] = {FORMAT_RULES(RULE_FORMAT) FORMAT_RULES_EARLY(RULE_FORMAT)};
 #undef RULE_FORMAT
     return formats[rule];
 }

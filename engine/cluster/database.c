@@ -22,7 +22,7 @@ enum result database_set(struct engine *e, const struct command *c, struct reply
 {
     (void)r;
     bool none = c->database_set.none;
-    if (!format_in_force(e, 2) || !engine_can_set_database(e, none)) {
+    if (!engine_can_set_database(e, none)) {
         return RESULT_INVALID;
     }
 

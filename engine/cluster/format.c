@@ -1,10 +1,15 @@
-/* The format in force (proto/format.h): raising it. Rules ask format_in_force (state.h). */
+/* The format in force (proto/format.h): raising it. Rules ask rule_in_force (state.h). */
 #include "engine/cluster/format.h"
 
 #include "engine/event_queue.h"
 #include "engine/payments/payment_part.h"
 #include "engine/turns/turns.h"
 #include "proto/format.h"
+
+static bool brings_rule(const struct engine *e, const struct command *c, enum format_rule rule)
+{
+    return format_has_rule(c->format_raise.format, rule) && !rule_in_force(e, rule);
+}
 
 /* One entry, whatever the size of the state: the tables of the new format are there, and empty. Format 3 tells of
  * what older ones kept to themselves, and each format from 6 on looks at all waiting lines again. */
@@ -15,24 +20,26 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
         return RESULT_OK; /* asked again */
     }
     CHECK(c->format_raise.format <= FORMAT_NEWEST); /* else batch_judge has ended the process */
-    bool to_3 = c->format_raise.format > 2 && !format_in_force(e, 3);
-    if (to_3 && event_room(e) < payment_parts(e)) {
+    bool reports_parts = brings_rule(e, c, RULE_PARTIAL_RETURN_HAS_EVENT);
+    if (reports_parts && event_room(e) < payment_parts(e)) {
         return RESULT_BACKLOG_FULL;
     }
 
     /* Must succeed from here. */
     struct scalars *s = scalars_edit(e, 0);
-    if (to_3) {
-        s->format_2_index = format_in_force(e, 2) ? s->format_index : e->root->index;
+    if (brings_rule(e, c, RULE_FIRST_RAISE_IS_KEPT)) {
+        s->format_2_index = e->root->format != FORMAT_INITIAL ? s->format_index : e->root->index;
+    }
+    if (brings_rule(e, c, RULE_EVENTS_ARE_KEPT)) {
         s->event_oldest = e->root->event_first;
     }
-    if (c->format_raise.format >= 6) {
+    if (format_has_rule(c->format_raise.format, RULE_TURNS_BY_PART)) {
         turns_change_rules(e);
     }
     e->root->format = c->format_raise.format;
     s->format_index = e->root->index;
     s->format_ms = e->root->time_ms;
-    if (to_3) {
+    if (reports_parts) {
         payment_parts_tell(e);
     }
     return RESULT_OK;

@@ -65,7 +65,7 @@ static void lengthen_rings(struct engine *e, const struct root *before)
     struct scalars *s = scalars_edit(e, 0);
     s->refund_notes = ring_lengthen(e, TABLE_REFUND_NOTE, s->refund_notes, REFUND_NOTES(before),
                                     REFUND_NOTES(now));
-    if (format_in_force(e, 6)) {
+    if (rule_in_force(e, RULE_DISPUTE_KEEPS_REFUNDS)) {
         ring_lengthen(e, TABLE_REFUND_CLAIM, s->refund_totals, REFUND_TOTALS(before),
                       REFUND_TOTALS(now));
     }
@@ -81,10 +81,7 @@ enum result limits_raise(struct engine *e, const struct command *c, struct reply
 {
     struct command_limits limits, room;
     (void)r;
-    if (!format_in_force(e, 3) || c->limits_raise.sales_max > SALES_MAX) {
-        return RESULT_INVALID;
-    }
-    if (c->limits_raise.events_max != 0 && !rule_in_force(e, RULE_EVENTS_MAX_CAN_GROW)) {
+    if (c->limits_raise.sales_max > SALES_MAX) {
         return RESULT_INVALID;
     }
     limits_read(e->root, &limits);

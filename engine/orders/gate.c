@@ -120,8 +120,9 @@ static enum result check_sale(const struct engine *e, const struct order_request
  * answer to it, and asks again under another key, needs nothing else. It is among the newest. */
 static void name_unpaid(const struct engine *e, const struct order_request *q, struct reply *r)
 {
-    uint32_t slot =
-        format_in_force(e, 2) && q->member != 0 ? member_at(e, q->member)->newest_order : 0;
+    uint32_t slot = rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS) && q->member != 0
+                        ? member_at(e, q->member)->newest_order
+                        : 0;
     for (int i = 0; i < UNPAID_LOOKED_AT_MAX && slot != 0; i++, slot = order_at(e, slot)->older) {
         const struct order *o = order_at(e, slot);
         if (o->status == ORDER_PENDING_PAYMENT && o->due_ms > e->root->time_ms &&
@@ -139,7 +140,7 @@ static enum result refuse_limit(const struct engine *e, const struct order_reque
                                 struct reply *r)
 {
     r->detail = limit;
-    if (format_in_force(e, 2)) {
+    if (rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS)) {
         r->line = kind;
         r->amount = left;
     }
@@ -157,7 +158,8 @@ static enum result check_tries(const struct engine *e, const struct order_reques
                                struct reply *r)
 {
     uint32_t count = 0;
-    if (format_in_force(e, 2) && sale_at(e, q->sale)->orders_per_user_max <= FEW_ORDERS) {
+    if (rule_in_force(e, RULE_TRIES_ARE_LIMITED) &&
+        sale_at(e, q->sale)->orders_per_user_max <= FEW_ORDERS) {
         for (uint32_t o = member_of(e, q)->newest_order; o != 0 && count < ORDERS_TRIED_MAX;
              o = order_at(e, o)->older) {
             count++;
@@ -350,8 +352,9 @@ static int64_t units_unclaimed(const struct engine *e, const struct order_reques
     if (applies(q->way, TURNS) && sku_at(e, part)->waited != 0) {
         free = turns_leave(e, part, free);
     }
-    int64_t awaited =
-        applies(q->way, AWAITED) && format_in_force(e, 6) ? turn_units_awaited(e, part) : 0;
+    int64_t awaited = applies(q->way, AWAITED) && rule_in_force(e, RULE_AWAITED_UNITS_STAY)
+                          ? turn_units_awaited(e, part)
+                          : 0;
     if (awaited > 0) {
         /* The entries' offers may have no oversell allowance. */
         int64_t spare = sku_at(e, part)->available - awaited;
@@ -404,7 +407,7 @@ static enum result refuse_sold_out(struct engine *e, const struct order_request 
     e->about.sku = q->line[line].sku;
     r->line = q->mention[line];
     r->flags |= sale_more_at(e, q->sale)->figures_hidden != 0 ? REPLY_AVAILABLE_HIDDEN : 0;
-    if (format_in_force(e, 2)) { /* format 1 tells the witness */
+    if (rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS)) { /* format 1 tells the witness */
         r->available = units_to_order(e, q, d, line);
         name_unpaid(e, q, r);
     }

@@ -30,7 +30,8 @@ static uint32_t key_find(const struct engine *e, struct hash128 key)
 static void rehearsal_note_answer(struct engine *e, const struct command *c, uint32_t answer)
 {
     uint32_t sale = e->about.sale;
-    if (sale == 0 || sale_more_at(e, sale)->rehearsal == 0 || !format_in_force(e, 4)) {
+    if (sale == 0 || sale_more_at(e, sale)->rehearsal == 0 ||
+        !rule_in_force(e, RULE_CLEARING_FREES_KEYS)) {
         return;
     }
     bool of_money = command_reports_payment(c) || c->kind == COMMAND_PAYMENT_REFUNDED;
@@ -81,7 +82,7 @@ static void reply_fields(struct reply *r, uint64_t *fields[static FIELDS])
 bool idempotency_has_room(const struct engine *e, bool of_refused_order)
 {
     uint32_t max = e->tables.table[TABLE_ANSWER].records_allowed - 1;
-    bool leaves_room = of_refused_order && format_in_force(e, 2);
+    bool leaves_room = of_refused_order && rule_in_force(e, RULE_REFUSALS_LEAVE_ROOM);
     return slab_live(e, TABLE_ANSWER) < max - (leaves_room ? max / ANSWERS_FOR_OTHERS : 0);
 }
 
@@ -89,7 +90,8 @@ static void store_values(struct engine *e, uint32_t slot, struct reply *r)
 {
     uint64_t *fields[FIELDS];
     struct answer *a = answer_edit(e, slot);
-    unsigned room = format_in_force(e, 3) ? FIELDS : ANSWER_VALUES_MAX, values = 0;
+    unsigned room = rule_in_force(e, RULE_WHOLE_REPLY_IS_KEPT) ? FIELDS : ANSWER_VALUES_MAX,
+             values = 0;
     reply_fields(r, fields);
     for (unsigned i = 0; i < FIELDS && values < room; i++) {
         bool witness = i == FIELD_WITNESS && r->result != RESULT_SOLD_OUT;
@@ -124,7 +126,9 @@ void idempotency_store(struct engine *e, const struct intent *in, const struct r
     a->line = (uint8_t)r.line;
     memcpy(a->currency, r.currency, sizeof a->currency);
     bool refused_order = in->command.kind == COMMAND_ORDER_PLACE && r.result != RESULT_OK;
-    a->sale = refused_order && format_in_force(e, 2) ? 0 : e->about.sale; /* kept for its time */
+    a->sale = refused_order && rule_in_force(e, RULE_REFUSALS_LEAVE_ROOM)
+                  ? 0
+                  : e->about.sale; /* kept for its time */
     a->sku = e->about.sku;
     store_values(e, slot, &r);
     rehearsal_note_answer(e, &in->command, slot);

@@ -99,7 +99,7 @@ void order_set_version(struct engine *e, uint32_t slot, uint64_t version)
 void order_count_change(struct engine *e, uint32_t slot)
 {
     struct order *o = order_edit(e, slot);
-    if (++o->version == 0 && format_in_force(e, 2)) {
+    if (++o->version == 0 && rule_in_force(e, RULE_VERSIONS_DO_NOT_WRAP)) {
         order_more_edit(e, slot)->version_high++;
     }
 }
@@ -127,7 +127,7 @@ uint32_t order_lines_left(const struct engine *e, uint32_t slot,
 {
     const struct order *o = order_at(e, slot);
     uint32_t count = order_lines(e, o, lines);
-    if (!format_in_force(e, 2)) {
+    if (!rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)) {
         return count;
     }
     if (o->lines == 0) {

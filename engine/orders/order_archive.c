@@ -20,8 +20,9 @@ void orders_note_restore(struct engine *e, uint64_t index)
  * there ever were, every order is in memory. */
 static bool may_be_archived(const struct engine *e, uint64_t id)
 {
-    return format_in_force(e, 2) && has_database(e) && e->root->event_first > 1 &&
-           can_exist(e, id) && recall_note_at(e, note_slot(id))->absent != id;
+    return rule_in_force(e, RULE_ORDERS_ARE_RECALLED) && has_database(e) &&
+           e->root->event_first > 1 && can_exist(e, id) &&
+           recall_note_at(e, note_slot(id))->absent != id;
 }
 
 enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r)

@@ -66,7 +66,7 @@ void order_set_reference(struct engine *e, uint32_t slot, struct str reference)
 
 void order_set_links(struct engine *e, uint32_t slot, uint64_t replaces, uint64_t replaced_by)
 {
-    if (format_in_force(e, 2) && (replaces != 0 || replaced_by != 0)) {
+    if (rule_in_force(e, RULE_ORDERS_ARE_LINKED) && (replaces != 0 || replaced_by != 0)) {
         struct order_details *d = edit_details(e, slot);
         d->replaces = replaces != 0 ? replaces : d->replaces;
         d->replaced_by = replaced_by != 0 ? replaced_by : d->replaced_by;

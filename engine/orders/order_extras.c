@@ -102,7 +102,7 @@ static bool has_amounts(const struct engine *e, uint32_t slot, const struct extr
 
 void order_extras_change(struct engine *e, uint32_t slot, const struct extras *x, uint64_t version)
 {
-    if (format_in_force(e, 6) && !has_amounts(e, slot, x)) {
+    if (rule_in_force(e, RULE_EXTRAS_HAVE_VERSION) && !has_amounts(e, slot, x)) {
         order_extras_set_version(e, slot, version);
     }
     order_extras_set(e, slot, x);
@@ -128,7 +128,8 @@ void order_extras_drop(struct engine *e, uint32_t slot)
 bool payment_adds_up(const struct engine *e, uint32_t slot, const struct command *c)
 {
     /* A free order was paid, and announced as such, when it was placed. */
-    return c->payment.has_extras && !c->payment.is_outdated && format_in_force(e, 5) &&
+    return c->payment.has_extras && !c->payment.is_outdated &&
+           rule_in_force(e, RULE_EXTRAS_COUNT_IN_PAYMENTS) &&
            (order_at(e, slot)->marks & ORDER_WAS_FREE) == 0 &&
            order_goods_amount(e, slot) + extras_sum(&c->payment.extras) == c->payment.amount;
 }

@@ -196,7 +196,7 @@ static void continue_versions(struct engine *e, const struct order_request *q, u
 static void succeed_order(struct engine *e, const struct order_request *q, uint32_t slot)
 {
     order_set_links(e, slot, order_at(e, q->replaced)->id, 0);
-    if (!format_in_force(e, 6)) {
+    if (!rule_in_force(e, RULE_SUCCESSOR_CONTINUES)) {
         return;
     }
     edit_details(e, slot)->exchanges_closed = order_details_at(e, q->replaced)->exchanges_closed;
@@ -245,7 +245,7 @@ uint32_t order_request_store(struct engine *e, const struct order_request *q)
 static bool needs_no_payment(const struct engine *e, const struct order_request *q)
 {
     bool confirmed = q->replaced == 0 || q->extras->count == 0;
-    return confirmed && format_in_force(e, 2) &&
+    return confirmed && rule_in_force(e, RULE_FREE_ORDERS_ARE_PAID) &&
            sale_settings_at(e, q->sale)->free_orders_wait == 0;
 }
 
@@ -285,11 +285,7 @@ static enum result wait_instead(struct engine *e, const struct intent *in, struc
 
 enum result order_place(struct engine *e, const struct intent *in, struct reply *r)
 {
-    bool newer = command_place_is_newer(&in->command);
-    if (in->command.key.len == 0 ||
-        (newer && (!format_in_force(e, 2) ||
-                   !format_in_force(e, order_texts_format(in->command.order_place.texts)) ||
-                   (in->command.order_place.extras.count > 0 && !format_in_force(e, 5))))) {
+    if (in->command.key.len == 0) {
         return RESULT_INVALID; /* ordering twice is not ordering once */
     }
     struct order_request q;

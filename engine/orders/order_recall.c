@@ -72,7 +72,8 @@ static bool is_exchange_consistent(const struct engine *e, const struct order_vi
 {
     bool exchanged =
         q->replaced_by != 0 && (q->status == ORDER_PAID || q->status == ORDER_REFUNDED);
-    for (uint32_t i = 0; exchanged && format_in_force(e, 5) && i < q->lines_count; i++) {
+    for (uint32_t i = 0;
+         exchanged && rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED) && i < q->lines_count; i++) {
         if (q->status == ORDER_PAID ? q->lines[i].refunded != q->lines[i].quantity
                                     : q->lines[i].consumed != 0) {
             return false;
@@ -86,14 +87,14 @@ static bool is_successor_consistent(const struct engine *e, const struct order_v
 {
     bool can_have_one =
         q->status == ORDER_CANCELLED || q->status == ORDER_PAID || q->status == ORDER_REFUNDED;
-    return q->replaced_by == 0 || can_have_one || !format_in_force(e, 6);
+    return q->replaced_by == 0 || can_have_one || !rule_in_force(e, RULE_RECALL_CHECKS_LINKS);
 }
 
 static void write_refunded(struct engine *e, const struct order_view *q, uint32_t slot)
 {
     uint32_t refunded[ORDER_LINES_MAX];
-    bool consumed = false,
-         exchanged = q->replaced_by != 0 && q->status == ORDER_REFUNDED && format_in_force(e, 5);
+    bool consumed = false, exchanged = q->replaced_by != 0 && q->status == ORDER_REFUNDED &&
+                                       rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED);
     for (uint32_t i = 0; i < q->lines_count; i++) {
         consumed = consumed || q->lines[i].consumed > 0;
     }
@@ -172,10 +173,7 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     const struct order_view *q = &c->order_recall.order;
     struct order_line lines[ORDER_LINES_MAX];
     r->order = q->id;
-    if (!format_in_force(e, 2) || !format_in_force(e, order_texts_format(q->texts)) ||
-        (command_recall_has_format_5(q) && !format_in_force(e, 5)) ||
-        ((q->extras_version != 0 || q->exchanges_closed) && !format_in_force(e, 6)) ||
-        !can_exist(e, q->id)) {
+    if (!can_exist(e, q->id)) {
         return RESULT_INVALID;
     }
     if (order_find(e, q->id) != 0) {
@@ -219,7 +217,7 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     }
     /* An order that ended unpaid has a payment only if its row was changed by hand. */
     bool unpaid = o->status == ORDER_EXPIRED || o->status == ORDER_CANCELLED;
-    if (q->payment.len > 0 && !(unpaid && format_in_force(e, 5))) {
+    if (q->payment.len > 0 && !(unpaid && rule_in_force(e, RULE_UNPAID_ROW_HAS_NO_PAYMENT))) {
         payment_recalled(e, slot, q->payment);
     }
     sale_count_recalled(e, sale);
@@ -235,7 +233,7 @@ enum result orders_prune(struct engine *e, const struct command *c, struct reply
 {
     (void)r;
     uint64_t before = c->orders_prune.before_index;
-    if (!format_in_force(e, 2) || !has_database(e) || before > e->root->index) {
+    if (!has_database(e) || before > e->root->index) {
         return RESULT_INVALID;
     }
     if (before > scalars_at(e, 0)->pruned_before) {

@@ -109,7 +109,7 @@ void order_place_instead(struct engine *e, const struct command *c, struct order
     q->extras = &extras;
     order_request_place(e, q, r);
     q->extras = NULL;
-    if (!format_in_force(e, 3)) {
+    if (!rule_in_force(e, RULE_WHOLE_REPLY_IS_KEPT)) {
         r->created_ms = 0; /* no answer had room for it */
     }
 }
@@ -117,9 +117,6 @@ void order_place_instead(struct engine *e, const struct command *c, struct order
 enum result order_replace(struct engine *e, const struct command *c, struct reply *r)
 {
     uint32_t slot;
-    if (!format_in_force(e, order_texts_format(c->order_replace.texts))) {
-        return RESULT_INVALID;
-    }
     enum result refusal = find_unpaid(e, c->order_replace.order, c->order_replace.user, &slot, r);
     if (refusal != RESULT_OK ||
         (refusal = order_check_no_payment_pending(e, slot, r)) != RESULT_OK) {

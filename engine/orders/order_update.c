@@ -42,7 +42,7 @@ static void extended_reply(const struct order *o, struct reply *r)
 
 enum result order_extend(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (!format_in_force(e, 2) || (c->order_extend.extend_ms != 0 && c->key.len == 0)) {
+    if (c->order_extend.extend_ms != 0 && c->key.len == 0) {
         return RESULT_INVALID; /* extending it twice is not extending it once */
     }
     uint32_t slot = order_settle(e, c->order_extend.order);
@@ -171,7 +171,7 @@ enum result order_refer(struct engine *e, const struct command *c, struct reply 
                                                     c->order_reference.reference};
     const struct description d = {
         .order = c->order_reference.order, .given = 1u << ORDER_TEXT_REFERENCE, .texts = texts};
-    return format_in_force(e, 2) ? describe(e, c, &d, r) : RESULT_INVALID;
+    return describe(e, c, &d, r);
 }
 
 enum result order_describe(struct engine *e, const struct command *c, struct reply *r)
@@ -179,14 +179,11 @@ enum result order_describe(struct engine *e, const struct command *c, struct rep
     struct description d = {.order = c->order_describe.order,
                             .given = c->order_describe.given,
                             .texts = c->order_describe.texts};
-    uint32_t format = 3;
     if (c->order_describe.sets_extras) {
         d.extras = &c->order_describe.extras;
-        format = 5;
     }
     if (c->order_describe.sets_exchanges) {
         d.exchanges_closed = &c->order_describe.exchanges_closed;
-        format = 6;
     }
-    return format_in_force(e, format) ? describe(e, c, &d, r) : RESULT_INVALID;
+    return describe(e, c, &d, r);
 }

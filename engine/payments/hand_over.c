@@ -12,7 +12,8 @@
 
 uint64_t hand_over_follow(const struct engine *e, uint64_t id, uint64_t *archived)
 {
-    for (int i = 0; format_in_force(e, 5) && id != 0 && i < HAND_OVERS_MAX; i++) {
+    for (int i = 0; rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED) && id != 0 && i < HAND_OVERS_MAX;
+         i++) {
         uint32_t slot = order_find(e, id);
         uint64_t next_id =
             order_at(e, slot)->status == ORDER_CANCELLED ? order_replaced_by(e, slot) : 0;

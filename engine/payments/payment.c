@@ -112,7 +112,7 @@ static enum result check_units(struct engine *e, uint32_t slot, bool sent_in_tim
     }
     if (is_repeated) {
         q.way = WAY_REPEATED_PAYMENT;
-    } else if (sent_in_time || !format_in_force(e, 6)) {
+    } else if (sent_in_time || !rule_in_force(e, RULE_LATE_PAYMENT_HAS_LIMITS)) {
         q.way = WAY_PAYMENT_IN_TIME;
     } else {
         q.way = could_order ? WAY_LATE_PAYMENT_AS_ORDER : WAY_LATE_PAYMENT;
@@ -258,7 +258,8 @@ static void settle(struct engine *e, uint32_t slot, const struct intent *in, str
     const struct command *c = &in->command;
     if (j.result != RESULT_OK) {
         payment_event(e, EVENT_PAYMENT_REJECTED, slot, c, j.result);
-        if (j.result == RESULT_AMOUNT_MISMATCH && format_in_force(e, 5)) { /* the buyer did pay */
+        if (j.result == RESULT_AMOUNT_MISMATCH &&
+            rule_in_force(e, RULE_WRONG_AMOUNT_SPARES)) { /* the buyer did pay */
             order_payment_edit(e, slot)->spared = 1;
             payment_forgive(e, slot);
         }
@@ -338,7 +339,8 @@ static enum result pay(struct engine *e, const struct intent *in, uint32_t liste
         r->detail = ARCHIVED_USER;
         return RESULT_ARCHIVED;
     }
-    if (refunded > 0 && !event_room_for(e, format_in_force(e, 3) ? 4 : 3)) {
+    if (refunded > 0 &&
+        !event_room_for(e, rule_in_force(e, RULE_PARTIAL_RETURN_HAS_EVENT) ? 4 : 3)) {
         return RESULT_BACKLOG_FULL;
     }
     bool nothing = j.result != RESULT_OK && is_nothing(e, c);
@@ -376,7 +378,7 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
     uint32_t listed = is_listed(e) ? record_find(e, in->key) : 0;
     uint64_t first_order = listed != 0 ? returnable_at(e, listed)->order : 0;
     enum result result = pay(e, in, listed, r);
-    if ((result == RESULT_OK && listed == 0) || !format_in_force(e, 6) ||
+    if ((result == RESULT_OK && listed == 0) || !rule_in_force(e, RULE_PAYMENTS_GET_REVIEWS) ||
         result_is_try_again(result) || result == RESULT_IDEMPOTENCY_KEY_REUSED) {
         return result;
     }

@@ -40,7 +40,7 @@ void payment_part_returned(struct engine *e, uint32_t slot, int64_t total)
         p->returned = 0;
     }
     p->refunded = total;
-    if (format_in_force(e, 3)) {
+    if (rule_in_force(e, RULE_PARTIAL_RETURN_HAS_EVENT)) {
         tell(e, slot, total - before);
     }
 }

@@ -98,7 +98,7 @@ static uint32_t hash_payment(const struct engine *e, struct str id)
 /* The payment cannot pay the order any more. The platform may have refunded it without reporting its success first. */
 static bool is_gone(const struct engine *e, struct str id, const struct order *o)
 {
-    if (!format_in_force(e, 6)) {
+    if (!rule_in_force(e, RULE_LOST_PAYMENT_ENDS_HOLD)) {
         return false;
     }
     struct hash128 key = payment_key(e, id);
@@ -131,9 +131,6 @@ bool payment_end_hold(struct engine *e, uint64_t order, struct str id)
 
 enum result payment_progress(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (!format_in_force(e, 5)) {
-        return RESULT_INVALID;
-    }
     uint32_t slot = order_settle(e, c->payment_progress.order);
     if (slot == 0) {
         /* It is not unpaid, but it may have moved to another user, whose order is. */

@@ -73,9 +73,6 @@ static void note_put(struct engine *e, struct hash128 key, const struct command 
 
 int64_t payment_refunded_before(const struct engine *e, const struct intent *in)
 {
-    if (!format_in_force(e, 2)) {
-        return 0;
-    }
     const char *currency = in->command.payment.currency;
     const struct returnable *p = returnable_at(e, returnable_find(e, in->key));
     const struct refund_note *n = refund_note_at(e, refund_note_find(e, in->key));
@@ -260,7 +257,7 @@ static enum result refund_listed_part(struct engine *e, const struct command *c,
     if (payment_find_late(e, p, &order, r) == RESULT_ARCHIVED) {
         return RESULT_ARCHIVED;
     }
-    if (format_in_force(e, 3) && !event_room_for(e, order != 0 ? 2 : 1)) {
+    if (rule_in_force(e, RULE_PARTIAL_RETURN_HAS_EVENT) && !event_room_for(e, order != 0 ? 2 : 1)) {
         return RESULT_BACKLOG_FULL;
     }
     struct reply unused = e->blank;

@@ -251,7 +251,7 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
     }
     now.payment_refunded.amount = known_total(&t, total);
     struct refund_claim claim = {0};
-    if (as_of_ms != 0 && format_in_force(e, 6)) {
+    if (as_of_ms != 0 && rule_in_force(e, RULE_DISPUTE_KEEPS_REFUNDS)) {
         claim = next_claim(e, &now, &t);
     }
     bool lower = as_of_ms != 0 && total < t.amount;
@@ -266,11 +266,8 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
 
 enum result payment_refund(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (!format_in_force(e, 2)) {
-        return RESULT_INVALID;
-    }
-    enum result result =
-        format_in_force(e, 3) ? payment_refund_dated(e, c, r) : payment_refund_total(e, c, r);
+    enum result result = rule_in_force(e, RULE_REFUNDS_CAN_FAIL) ? payment_refund_dated(e, c, r)
+                                                                 : payment_refund_total(e, c, r);
     if (!result_is_try_again(result)) {
         payment_end_hold(e, c->payment_refunded.order, c->payment_refunded.payment);
     }

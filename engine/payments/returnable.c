@@ -48,7 +48,7 @@ void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t t
 {
     struct returnable *p = returnable_edit(e, slot);
     struct event_payment *more = payment_event_add(e, EVENT_PAYMENT_RETURNED, slot);
-    if (p->refunded != 0 && format_in_force(e, 3)) {
+    if (p->refunded != 0 && rule_in_force(e, RULE_PARTIAL_RETURN_HAS_EVENT)) {
         event_set_returned(e, total - p->refunded, total);
     }
     more->note = payment_note_put(e, by);
@@ -82,8 +82,9 @@ uint8_t returnable_why(const struct engine *e, uint32_t order, const struct comm
                        enum result result)
 {
     bool can_doubt = result == RESULT_NOT_FOUND || result == RESULT_ORDER_NOT_PAYABLE;
-    enum payment_review review =
-        can_doubt && format_in_force(e, 6) ? find_review(e, order, c) : REVIEW_NONE;
+    enum payment_review review = can_doubt && rule_in_force(e, RULE_PAYMENTS_GET_REVIEWS)
+                                     ? find_review(e, order, c)
+                                     : REVIEW_NONE;
     return review != REVIEW_NONE ? (uint8_t)(RETURNABLE_REVIEW + review) : (uint8_t)result;
 }
 
@@ -144,12 +145,13 @@ static uint32_t find_listed_for(const struct engine *e, struct str id, uint64_t 
 static bool is_listed_by_mistake(const struct engine *e, uint32_t listed, enum order_status status)
 {
     return listed != 0 && returnable_at(e, listed)->result != RESULT_OK &&
-           (status == ORDER_PAID || status == ORDER_REFUNDED) && format_in_force(e, 6);
+           (status == ORDER_PAID || status == ORDER_REFUNDED) &&
+           rule_in_force(e, RULE_RECALL_CHECKS_LINKS);
 }
 
 enum result payment_check_recall(const struct engine *e, const struct order_view *row)
 {
-    if (row->payment.len == 0 || !format_in_force(e, 6)) {
+    if (row->payment.len == 0 || !rule_in_force(e, RULE_RECALL_CHECKS_LINKS)) {
         return RESULT_OK;
     }
     uint32_t listed = find_listed_for(e, row->payment, row->id);
@@ -228,9 +230,10 @@ bool payment_fits(const struct engine *e, uint32_t order, const struct command *
 /* Its amount was wrong, and is right with the extras that the order or the report has now. */
 static bool fits_now(const struct engine *e, const struct returnable *p, const struct command *c)
 {
-    uint32_t slot = p->result == RESULT_AMOUNT_MISMATCH && format_in_force(e, 5)
-                        ? order_find(e, c->payment.order)
-                        : 0;
+    uint32_t slot =
+        p->result == RESULT_AMOUNT_MISMATCH && rule_in_force(e, RULE_EXTRAS_COUNT_IN_PAYMENTS)
+            ? order_find(e, c->payment.order)
+            : 0;
     uint8_t status = order_at(e, slot)->status;
     return (status == ORDER_PENDING_PAYMENT || status == ORDER_EXPIRED) && payment_fits(e, slot, c);
 }

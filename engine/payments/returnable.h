@@ -35,7 +35,7 @@ static inline struct str returnable_reason(uint8_t why)
 
 static inline bool is_listed(const struct engine *e)
 {
-    return format_in_force(e, 2);
+    return rule_in_force(e, RULE_PAYMENTS_ARE_LISTED);
 }
 
 /* Also one that paid an order after all. */

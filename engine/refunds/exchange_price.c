@@ -30,7 +30,8 @@ static int64_t smaller(int64_t a, int64_t b)
 /* Since format 6, an order line that does not grow stays out of the comparison of prices, and keeps its own. */
 static uint32_t units_staying(const struct engine *e, const struct order_request *q, uint32_t sku)
 {
-    const struct order_line *held = format_in_force(e, 6) ? order_request_held(q, sku) : NULL;
+    const struct order_line *held =
+        rule_in_force(e, RULE_STAYING_UNITS_KEEP_PRICE) ? order_request_held(q, sku) : NULL;
     for (uint32_t i = 0; held != NULL && i < q->count; i++) {
         if (q->line[i].sku == sku && q->line[i].quantity <= held->quantity) {
             return q->line[i].quantity;
@@ -166,7 +167,8 @@ void exchange_compare_prices(const struct engine *e, struct exchange *x)
     bool costs_the_same = taken.units > 0 && given.is_on_offer && taken.is_on_offer &&
                           taken.price_today == given.price_today;
     int64_t unpaid = taken.price_today - order_credit_for(e, x->old, given.price);
-    bool profits = format_in_force(e, 6) && x->by_buyer && unpaid > 0 && !is_swap(e, q);
+    bool profits =
+        rule_in_force(e, RULE_ONLY_SWAPS_ARE_EVEN) && x->by_buyer && unpaid > 0 && !is_swap(e, q);
     x->profit = profits ? unpaid : 0;
     bool is_waived = x->command->order_exchange.waive_difference && taken.price > given.price;
     x->keeps_units = taken.units < q->units;

@@ -336,7 +336,7 @@ static void exchange_paid(struct engine *e, struct exchange *x, struct reply *r)
 
 enum result order_exchange(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (!format_in_force(e, 5) || c->key.len == 0) {
+    if (c->key.len == 0) {
         return RESULT_INVALID;
     }
     struct exchange x = {.command = c, .by_buyer = command_is_of_user(c)};

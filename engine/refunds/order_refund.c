@@ -33,7 +33,7 @@
 void order_consume_units(struct engine *e, uint32_t sku, int64_t units, struct stock_entry entry)
 {
     entry.change = -stock_consume(e, sku, units);
-    if (entry.change != 0 && format_in_force(e, 2)) {
+    if (entry.change != 0 && rule_in_force(e, RULE_STOCK_HAS_LEDGER)) {
         stock_add_entry(e, sku, &entry);
     }
 }
@@ -53,7 +53,7 @@ static uint32_t count_entries(const struct engine *e, const struct plan *p, bool
 {
     struct demand d;
     plan_demand(e, p, &d);
-    return gone && format_in_force(e, 2) ? d.count : 0;
+    return gone && rule_in_force(e, RULE_STOCK_HAS_LEDGER) ? d.count : 0;
 }
 
 /* The units leave the SKU's sold ones. */
@@ -80,7 +80,8 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
             order_consume_units(e, d.item[i].sku, d.item[i].held, entry);
         }
     }
-    if (p->whole && d.count > 0 && !c->order_refund.restock && format_in_force(e, 5)) {
+    if (p->whole && d.count > 0 && !c->order_refund.restock &&
+        rule_in_force(e, RULE_WON_DISPUTE_RESTORES)) {
         order_edit(e, slot)->marks |= ORDER_UNITS_CONSUMED;
     }
 }
@@ -129,7 +130,7 @@ void order_apply_refund(struct engine *e, uint32_t slot, const struct plan *p,
     v->restocked = paid && c->order_refund.restock ? 1 : 0;
     v->text = text_put(e, c->order_refund.reason);
     event_set_by(e, c);
-    if (!p->whole || !p->first || (!paid && format_in_force(e, 2))) {
+    if (!p->whole || !p->first || (!paid && rule_in_force(e, RULE_REFUNDS_ARE_SUMMED))) {
         event_describe_refund(e, slot, p, paid);
     }
 }
@@ -321,8 +322,8 @@ bool order_is_gift(const struct engine *e, uint32_t slot)
 {
     const struct order *o = order_at(e, slot);
     const struct order_payment *p = order_payment_at(e, slot);
-    if (!format_in_force(e, 3) || o->status != ORDER_PAID || (o->marks & ORDER_WAS_FREE) == 0 ||
-        (p->key.low | p->key.high) != 0) {
+    if (!rule_in_force(e, RULE_GIFTS_ACT_AS_UNPAID) || o->status != ORDER_PAID ||
+        (o->marks & ORDER_WAS_FREE) == 0 || (p->key.low | p->key.high) != 0) {
         return false;
     }
     struct order_line left[ORDER_LINES_MAX];
@@ -375,7 +376,7 @@ static void split_off_missing(const struct engine *e, uint32_t holder, struct pl
                               struct plan *missing)
 {
     plan_nothing(e, holder, missing);
-    if (!p->whole || !format_in_force(e, 6)) {
+    if (!p->whole || !rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK)) {
         return;
     }
     order_units_missing(e, p->left, p->units, p->count, missing->units);
@@ -391,9 +392,6 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
     if (part && c->key.len == 0) {
         return RESULT_INVALID; /* refunding a unit twice is not refunding it once */
-    }
-    if (command_refund_states_both(c) && !format_in_force(e, 6)) {
-        return RESULT_INVALID;
     }
     uint32_t slot = order_settle(e, c->order_refund.order);
     if (slot == 0) {
@@ -442,7 +440,8 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     payment_refunded(e, returnable, stock_changed_by(c, (struct str){"", 0}));
     order_reply(o, r);
     r->amount = p.amount;
-    r->refunded_amount =
-        format_in_force(e, 2) ? order_at(e, pair.money)->amount - p.amount_left + p.amount : 0;
+    r->refunded_amount = rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)
+                             ? order_at(e, pair.money)->amount - p.amount_left + p.amount
+                             : 0;
     return RESULT_OK;
 }

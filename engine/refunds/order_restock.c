@@ -119,7 +119,7 @@ static uint32_t take_write_off(struct engine *e, uint32_t slot)
 void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units, bool ends_order)
 {
     const struct order *o = order_at(e, slot);
-    if ((o->marks & ORDER_REHEARSED) == 0 || !format_in_force(e, 6)) {
+    if ((o->marks & ORDER_REHEARSED) == 0 || !rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK)) {
         return;
     }
     if (ends_order) {
@@ -168,7 +168,7 @@ static bool restock_counted(struct engine *e, uint32_t slot, const struct comman
 
 bool order_restock_rehearsed(struct engine *e, uint32_t slot, struct str scope, struct str reason)
 {
-    if (!format_in_force(e, 6)) {
+    if (!rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK)) {
         return true;
     }
     const struct command c = {

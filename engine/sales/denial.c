@@ -81,7 +81,7 @@ uint32_t denial_strike(struct engine *e, uint32_t slot, const struct sale *s)
         return 0;
     }
     struct user *u = user_edit(e, slot);
-    bool numbered = format_in_force(e, 2);
+    bool numbered = rule_in_force(e, RULE_STRIKES_ARE_NUMBERED);
     uint32_t number = numbered ? ++user_strikes_edit(e, slot)->last : 0;
     u->strikes++;
     if (u->strikes < s->strikes_max) {

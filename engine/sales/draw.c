@@ -151,9 +151,6 @@ bool draw_awaits_storage(const struct engine *e, uint32_t sale)
 /* A report before the end of the retention is ignored, because the draw can still begin again. */
 enum result draw_stored(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (!rule_in_force(e, RULE_DRAW_LIST_IS_STORED)) {
-        return RESULT_INVALID;
-    }
     uint32_t sale = sale_find(e, c->draw_stored.sale);
     if (sale == 0) {
         return refuse_not_found(r, SUBJECT_SALE);

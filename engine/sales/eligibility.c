@@ -42,7 +42,7 @@ bool eligibility_rights_left(const struct engine *e, uint32_t sale)
 /* Whether the shop grants it, by rules that users' own requests do not have. */
 static bool is_invitation(const struct engine *e, const struct command *c)
 {
-    return format_in_force(e, 3) && !command_is_of_user(c);
+    return rule_in_force(e, RULE_SHOP_INVITES) && !command_is_of_user(c);
 }
 
 static enum result check_window(const struct engine *e, const struct sale *s, bool invitation,
@@ -52,7 +52,7 @@ static enum result check_window(const struct engine *e, const struct sale *s, bo
     bool window = s->eligibility_opens_ms != 0 || s->eligibility_closes_ms != 0;
     if (window && now >= s->eligibility_closes_ms && sale_phase_at(s, now) != SALE_CLOSED) {
         r->sale_phase = (uint8_t)sale_phase_at(s, now);
-        if (!format_in_force(e, 2)) {
+        if (!rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS)) {
             return RESULT_SALE_CLOSED;
         }
         r->opens_ms = s->eligibility_opens_ms;

@@ -45,7 +45,7 @@ static enum result check_entry(struct engine *e, const struct order_request *q, 
         r->expires_ms = sale_line_at(e, q->sale)->draws_ms;
         return RESULT_LINE_CLOSED;
     }
-    if (sku_parts_count(e, q->line[0].sku) > 1 && !format_in_force(e, 6)) {
+    if (sku_parts_count(e, q->line[0].sku) > 1 && !rule_in_force(e, RULE_TURNS_BY_PART)) {
         r->detail = HAS_PARTS_NO_LINE;
         return RESULT_SKU_HAS_PARTS;
     }

@@ -127,12 +127,12 @@ static bool is_any_part_due(const struct engine *e, uint32_t part)
 static const char *check_turns(const struct engine *e, uint32_t part)
 {
     const struct sku_more *more = sku_more_at(e, part);
-    if (is_due(e, part) ||
-        (!format_in_force(e, 6) && more->has_turns != 0 && turn_older_hold_is_empty(e, part))) {
+    if (is_due(e, part) || (!rule_in_force(e, RULE_TURNS_BY_PART) && more->has_turns != 0 &&
+                            turn_older_hold_is_empty(e, part))) {
         return NULL;
     }
     struct turn next = turns_find(e, part);
-    bool is_recorded = format_in_force(e, 6)
+    bool is_recorded = rule_in_force(e, RULE_TURNS_BY_PART)
                            ? kept_until_ms(e, part) == next.kept_until_ms
                            : entry_hold_at(e, next.kept_for)->state == HOLD_RUNNING;
     if (next.kept_for != 0 && (!is_recorded || more->turns_ms > turns_change_ms(e, part, next))) {

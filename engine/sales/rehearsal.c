@@ -34,7 +34,7 @@
 
 static void free_key(struct engine *e, uint32_t slot)
 {
-    if (format_in_force(e, 4) && order_has_key(order_at(e, slot))) {
+    if (rule_in_force(e, RULE_CLEARING_FREES_KEYS) && order_has_key(order_at(e, slot))) {
         map_remove(&e->keys, slot);
         struct order *o = order_edit(e, slot);
         o->key = (struct hash128){0, 0};
@@ -97,7 +97,7 @@ static void begin_again(struct engine *e, uint32_t sale)
     e->orders_left -= sale_orders_left(e, sale);
     sale_more_edit(e, sale)->orders_cleared = s->orders_in_memory;
     s->orders_placed = s->orders_paid = s->orders_expired = s->orders_cancelled = 0;
-    if (format_in_force(e, 6)) {
+    if (rule_in_force(e, RULE_SUCCESSOR_CONTINUES)) {
         *sale_successions_edit(e, sale) = (struct sale_successions){0};
     }
     draw_begin_again(e, sale);
@@ -127,7 +127,7 @@ enum result sale_clear(struct engine *e, const struct command *c, struct reply *
     if (r->sale_phase != SALE_CLOSED && r->sale_phase != SALE_PAUSED) {
         sale_hold(e, sale, c);
     }
-    if (format_in_force(e, 4)) {
+    if (rule_in_force(e, RULE_CLEARING_FREES_KEYS)) {
         sale_rehearsal_edit(e, sale)->clearings++;
     }
     uint32_t member = sale_more_at(e, sale)->cleared;

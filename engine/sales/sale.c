@@ -82,8 +82,9 @@ void sale_hide_witness(const struct engine *e, uint32_t sale, struct reply *r)
 enum granted_by sale_granted_by(const struct engine *e, uint32_t sale)
 {
     const struct sale_more *s = sale_more_at(e, sale);
-    return format_in_force(e, 3) ? granted_by_of((enum granted_by)s->granted_by, s->open_to_all_ms)
-                                 : GRANTED_BY_UNNAMED;
+    return rule_in_force(e, RULE_SHOP_INVITES)
+               ? granted_by_of((enum granted_by)s->granted_by, s->open_to_all_ms)
+               : GRANTED_BY_UNNAMED;
 }
 
 bool sale_needs_right(const struct engine *e, uint32_t sale)
@@ -157,7 +158,8 @@ bool sale_offers_part(const struct engine *e, uint32_t sale, uint32_t part)
 
 bool sale_can_reopen(const struct engine *e, const struct sale *s)
 {
-    return format_in_force(e, 2) && s->due_ms > e->root->time_ms && s->due_ms < SALE_PARKED;
+    return rule_in_force(e, RULE_SALES_CAN_REOPEN) && s->due_ms > e->root->time_ms &&
+           s->due_ms < SALE_PARKED;
 }
 
 int64_t sale_retention_end(const struct engine *e, uint32_t sale, int64_t end_ms)

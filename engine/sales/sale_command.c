@@ -162,7 +162,7 @@ void sale_note_change(struct engine *e, uint32_t sale, const struct sale_terms *
     offers_remove_sale(e, sale, &old->sale);
     leftover_note_terms(e, sale, &old->sale);
     offers_add_sale(e, sale);
-    if (format_in_force(e, 2)) {
+    if (rule_in_force(e, RULE_SALES_HAVE_HISTORY)) {
         struct sale_more *more = sale_more_edit(e, sale);
         struct str name = by.len > 0 ? by : c->scope;
         more->cleared = 0; /* it may have sold again: clearing begins anew */
@@ -245,7 +245,7 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
         map_insert(&e->sales, hash_str(&e->secret, d->id), slot);
         e->about.sale = slot;
     }
-    if (changed && format_in_force(e, 5)) {
+    if (changed && rule_in_force(e, RULE_LINE_HOLDS)) {
         sale_look(
             e, slot); /* an offer that goes may have kept units from the entries of another sale */
     }

@@ -109,7 +109,7 @@ static bool own_terms_differ(const struct sale_terms *old, const struct sale_ter
 
 static bool has_history(const struct engine *e)
 {
-    return format_in_force(e, 2) && has_database(e);
+    return rule_in_force(e, RULE_SALES_HAVE_HISTORY) && has_database(e);
 }
 
 static uint32_t records_left(const struct engine *e)

@@ -229,9 +229,6 @@ static enum result resolve_parts(const struct engine *e, const struct command *c
 
 enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (c->sku_put.parts.count > 0 && !format_in_force(e, 5)) {
-        return RESULT_INVALID;
-    }
     struct str id = c->sku_put.sku;
     uint64_t expected = c->sku_put.expected_version;
     uint64_t hash = hash_str(&e->secret, id);
@@ -261,7 +258,7 @@ enum result sku_put(struct engine *e, const struct command *c, struct reply *r)
         memcpy(s->id, id.ptr, id.len);
         map_insert(&e->skus, hash, slot);
         e->about.sku = slot;
-        if (format_in_force(e, 2)) {
+        if (rule_in_force(e, RULE_STOCK_LEVELS_ARE_REPORTED)) {
             sku_more_edit(e, slot)->level = STOCK_SOLD_OUT; /* nobody needs to be told */
         }
         if (rule_in_force(e, RULE_NEXT_SALE_KEEPS_STOCK)) {

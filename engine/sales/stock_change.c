@@ -48,7 +48,7 @@ void stock_add_entry(struct engine *e, uint32_t slot, const struct stock_entry *
 static enum result refuse_units(struct engine *e, enum stock_change_kind kind, int64_t units,
                                 struct reply *r)
 {
-    if (format_in_force(e, 2)) {
+    if (rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS)) {
         r->detail = kind;
         r->amount = units > 0 ? units : 0;
     }
@@ -67,7 +67,7 @@ static enum result change(struct engine *e, uint32_t slot, const struct stock_en
     if (s->received + entry->change > STOCK_MAX) {
         return RESULT_INSUFFICIENT_STOCK;
     }
-    if (format_in_force(e, 2) && !event_room_for(e, 1)) {
+    if (rule_in_force(e, RULE_STOCK_HAS_LEDGER) && !event_room_for(e, 1)) {
         return RESULT_BACKLOG_FULL;
     }
 
@@ -75,7 +75,7 @@ static enum result change(struct engine *e, uint32_t slot, const struct stock_en
     if (entry->change != 0) {
         stock_receive(e, slot, entry->change);
     }
-    if (format_in_force(e, 2)) {
+    if (rule_in_force(e, RULE_STOCK_HAS_LEDGER)) {
         stock_add_entry(e, slot, entry);
     }
     return RESULT_OK;
@@ -142,7 +142,7 @@ enum result stock_count(struct engine *e, const struct command *c, struct reply 
 
 enum result stock_write_off(struct engine *e, const struct command *c, struct reply *r)
 {
-    if (!format_in_force(e, 2) || c->key.len == 0) {
+    if (c->key.len == 0) {
         return RESULT_INVALID; /* losing twice is not losing once */
     }
     uint32_t slot;

@@ -30,7 +30,7 @@ static enum stock_level level_of(const struct engine *e, uint32_t slot)
 
 void stock_watch(struct engine *e, uint32_t slot)
 {
-    if (!format_in_force(e, 2)) {
+    if (!rule_in_force(e, RULE_STOCK_LEVELS_ARE_REPORTED)) {
         return;
     }
     const struct sku_more *old = sku_more_at(e, slot);

@@ -57,7 +57,7 @@ enum result user_recall(struct engine *e, const struct command *c, struct reply 
 {
     const struct command_user_recall *totals = &c->user_recall;
     uint32_t sale = sale_find(e, totals->sale);
-    if (!is_counted(e) || !has_database(e) || sale == 0) {
+    if (!has_database(e) || sale == 0) {
         return RESULT_INVALID;
     }
     uint64_t user_hash = hash_str(&e->secret, totals->user);

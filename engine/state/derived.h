@@ -221,7 +221,7 @@ static inline uint32_t answer_value(const struct engine *e, uint32_t slot)
 static inline uint64_t format_2_since(const struct engine *e)
 {
     const struct scalars *s = scalars_at(e, 0);
-    return format_in_force(e, 3) ? s->format_2_index : s->format_index;
+    return rule_in_force(e, RULE_FIRST_RAISE_IS_KEPT) ? s->format_2_index : s->format_index;
 }
 
 #endif

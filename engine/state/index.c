@@ -163,7 +163,7 @@ static void rebuild_rest(struct engine *e)
         e->orders_left += sale_orders_left(e, i);
         offers_add_sale(e, i);
     }
-    for (uint32_t i = 1; i <= member_used(e) && format_in_force(e, 2); i++) {
+    for (uint32_t i = 1; i <= member_used(e) && rule_in_force(e, RULE_WAITING_LINES); i++) {
         if (line_entry_at(e, i)->trees != 0) {
             entry_place(e, i);
         }

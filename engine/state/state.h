@@ -130,14 +130,13 @@ STATE_TABLES(KEPT_ACCESS, SLAB_ACCESS, SIDE_ACCESS)
 #undef SIDE_ACCESS
 #undef STATE_TABLE
 
-/* Whether this format, or a later one, is in force: what a rule asks that came with it. Under an
- * older one every decision must be as it was, for other nodes and old logs decide so. */
+/* Whether this format, or a later one, is in force. It is for formats that are data, as in the rows of schema.h. */
 static inline bool format_in_force(const struct engine *e, uint32_t format)
 {
     return e->root->format >= format;
 }
 
-/* The same for the rules of format 7 and later, which have names. */
+/* While a rule is not in force, every decision must be as it was, because other nodes and old logs decide so. */
 static inline bool rule_in_force(const struct engine *e, enum format_rule rule)
 {
     return format_has_rule(e->root->format, rule);

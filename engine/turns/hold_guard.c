@@ -83,7 +83,7 @@ static void refuse(const struct engine *e, const struct entry_request *q, int64_
 
 bool hold_guard_answer_entry(const struct engine *e, const struct command *c, struct reply *out)
 {
-    if (!format_in_force(e, 5) || format_in_force(e, 6)) { /* format 5 introduced the line hold */
+    if (!rule_in_force(e, RULE_LINE_HOLDS) || rule_in_force(e, RULE_TURNS_BY_PART)) {
         return false;
     }
     const struct entry_request q = read_request(e, c);

@@ -50,12 +50,12 @@ static void record_kept(struct engine *e, uint32_t part, struct turn t)
 
 void turns_wake(struct engine *e, uint32_t sku)
 {
-    uint32_t count = format_in_force(e, 6) ? sku_parts_count(e, sku) : 1;
+    uint32_t count = rule_in_force(e, RULE_TURNS_BY_PART) ? sku_parts_count(e, sku) : 1;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t part = sku_part(e, sku, i).sku;
         if (sku_at(e, part)->waited == 0 && waiting_next_sku(e, part, 0) != 0) {
             sku_edit(e, part)->waited = 1;
-            if (format_in_force(e, 6)) {
+            if (rule_in_force(e, RULE_TURNS_BY_PART)) {
                 record_kept(e, part, (struct turn){.member = 0});
             }
         }
@@ -105,10 +105,10 @@ static void look_around(struct engine *e, uint32_t part)
 
 void turns_note_move(struct engine *e, uint32_t part, bool is_return)
 {
-    if (format_in_force(e, 6)) {
+    if (rule_in_force(e, RULE_TURNS_BY_PART)) {
         look_around(e, part);
     } else if (is_return) {
-        if (format_in_force(e, 5)) {
+        if (rule_in_force(e, RULE_LINE_HOLDS)) {
             sku_more_edit(e, part)->returns++;
         }
         look(e, part);
@@ -127,7 +127,7 @@ void turns_note_draw(struct engine *e, uint32_t sale)
 {
     const struct sale *s = sale_at(e, sale);
     sale_look(e, sale);
-    if (!format_in_force(e, 6) || sale_settings_at(e, sale)->line_hold_ms == 0) {
+    if (!rule_in_force(e, RULE_TURNS_BY_PART) || sale_settings_at(e, sale)->line_hold_ms == 0) {
         return;
     }
     for (uint32_t offer = 0; offer < s->offers_count; offer++) {
@@ -142,7 +142,7 @@ void turns_change_rules(struct engine *e)
 {
     for (uint32_t i = 0; i < e->turns_due.count; i++) {
         uint32_t part = e->turns_due.slot[i];
-        if (!format_in_force(e, 6)) {
+        if (!rule_in_force(e, RULE_TURNS_BY_PART)) {
             record_kept(e, part, turn_older_find(e, part));
         }
         sku_more_edit(e, part)->turns_ms = e->root->time_ms;
@@ -160,12 +160,13 @@ int64_t turns_next_ms(const struct engine *e)
 
 struct turn turns_find(const struct engine *e, uint32_t part)
 {
-    return format_in_force(e, 6) ? turn_find(e, part) : turn_older_find(e, part);
+    return rule_in_force(e, RULE_TURNS_BY_PART) ? turn_find(e, part) : turn_older_find(e, part);
 }
 
 bool turns_are_owed(const struct engine *e, uint32_t sale)
 {
-    return format_in_force(e, 6) ? turn_is_owed(e, sale) : turn_older_is_owed(e, sale);
+    return rule_in_force(e, RULE_TURNS_BY_PART) ? turn_is_owed(e, sale)
+                                                : turn_older_is_owed(e, sale);
 }
 
 /* INT64_MAX: all sales with entries for the part are over. */
@@ -173,7 +174,7 @@ static int64_t next_change_ms(const struct engine *e, uint32_t part, struct turn
                               bool only_offered)
 {
     /* Older formats keep all units, so later sales cannot matter meanwhile. */
-    bool keeps_all = t.kept_for != 0 && !format_in_force(e, 6);
+    bool keeps_all = t.kept_for != 0 && !rule_in_force(e, RULE_TURNS_BY_PART);
     uint32_t last_sale = keeps_all ? member_at(e, t.kept_for)->sale : UINT32_MAX;
     int64_t change_ms = t.kept_for != 0 && !t.is_paused ? t.kept_until_ms : INT64_MAX;
     for (uint32_t sale = 0; (sale = waiting_next_sale(e, part, sale)) != 0 && sale <= last_sale;) {
@@ -199,9 +200,9 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
         forget(e, part);
         return;
     }
-    if (format_in_force(e, 6)) {
+    if (rule_in_force(e, RULE_TURNS_BY_PART)) {
         record_kept(e, part, t);
-    } else if (format_in_force(e, 5)) {
+    } else if (rule_in_force(e, RULE_LINE_HOLDS)) {
         turn_older_note_holds(e, part, t.kept_for);
     }
     /* The record names no entry, so an older sale can take over the hold that began with an opening. */
@@ -212,6 +213,7 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
 
 int64_t turns_leave(const struct engine *e, uint32_t part, int64_t free)
 {
-    struct turn t = format_in_force(e, 6) ? turn_find_claim(e, part) : turn_older_find(e, part);
+    struct turn t =
+        rule_in_force(e, RULE_TURNS_BY_PART) ? turn_find_claim(e, part) : turn_older_find(e, part);
     return t.member == 0 ? turn_spare(t, free) : 0;
 }

@@ -54,7 +54,7 @@ static void view_refund(const struct engine *e, uint64_t sequence, struct event_
 {
     struct refund_view *to = &out->refund;
     const struct event_refund *v = event_refund_at(e, event_slot(e, sequence));
-    bool all = !format_in_force(e, 2) || v->lines_count == 0;
+    bool all = !rule_in_force(e, RULE_REFUNDS_ARE_SUMMED) || v->lines_count == 0;
     to->amount = all ? out->order.amount : v->amount;
     to->total_amount = all ? out->order.amount : v->total_amount;
     for (uint32_t i = 0; i < out->order.lines_count; i++) {

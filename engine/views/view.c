@@ -45,7 +45,8 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
 static int64_t units_kept(const struct engine *e, uint32_t sku, int64_t free)
 {
     int64_t left = free;
-    for (uint32_t i = 0; format_in_force(e, 5) && left > 0 && i < sku_parts_count(e, sku); i++) {
+    for (uint32_t i = 0;
+         rule_in_force(e, RULE_LINE_HOLDS) && left > 0 && i < sku_parts_count(e, sku); i++) {
         struct stock_part p = sku_part(e, sku, i);
         if (sku_at(e, p.sku)->waited != 0) {
             left = part_makes(p, turn_spare(turns_find(e, p.sku), left * p.quantity));
@@ -189,10 +190,12 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     out->lines_count = order_lines(e, o, lines);
     order_lines_left(e, slot, left);
     bool refunded = o->status == ORDER_REFUNDED;
-    out->refunded_amount = refunded                ? o->amount
-                           : format_in_force(e, 2) ? order_more_at(e, slot)->refunded_amount
-                                                   : 0;
-    bool restockable = (o->marks & ORDER_UNITS_CONSUMED) != 0 && format_in_force(e, 6);
+    out->refunded_amount = refunded ? o->amount
+                           : rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)
+                               ? order_more_at(e, slot)->refunded_amount
+                               : 0;
+    bool restockable =
+        (o->marks & ORDER_UNITS_CONSUMED) != 0 && rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK);
     for (uint32_t i = 0; i < out->lines_count; i++) {
         out->lines[i] = (struct line_view){
             .sku = sku_id(sku_at(e, lines[i].sku)),

@@ -363,10 +363,10 @@ static inline bool command_refund_states_both(const struct command *c)
  * kind, or a later one when it uses a field that came later. Fields that are not used are encoded
  * as before they existed: the fingerprint of a repeated command covers its bytes. */
 uint32_t command_format(const struct command *c);
-/* Whether a recalled order has extras, an exchange or consumed units. */
-bool command_recall_has_format_5(const struct order_view *o);
-/* Whether an ORDER_PLACE uses a field that came after format 1. */
-bool command_place_is_newer(const struct command *c);
+/* Whether command_format is at most the format in force. The leader asks this, which is faster. */
+bool command_can_be_proposed(const struct command *c, uint32_t format);
+/* The same for the engine, which lets some commands and fields of final formats pass. */
+bool command_can_be_applied(const struct command *c, uint32_t format);
 /* Whether all ids of a command whose kind is of format 1 are such as format 1 knows. */
 bool command_has_plain_ids(const struct command *c);
 

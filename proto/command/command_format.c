@@ -1,95 +1,128 @@
-/* Which data format a command needs. */
-#include "base/check.h"
+/* Which data format a command needs: one table, from which both the leader and the engine check.
+ *
+ * The leader answers STATUS_UNSUPPORTED to a request that needs a newer format. The engine answers RESULT_INVALID if such a
+ * command is in the log nevertheless, as the recall of a row that was changed by hand can be. */
 #include "proto/command/command_internal.h"
 #include "proto/format.h"
 
-/* Whether a kind of format 1 uses what it got later. */
-static bool has_newer_field(const struct command *c)
-{
-    return (c->kind == COMMAND_ELIGIBILITY_GRANT && c->eligibility.use_by_ms != 0) ||
-           (c->kind == COMMAND_SKU_PUT && c->sku_put.sets_low_units) ||
-           (c->kind == COMMAND_ORDER_PLACE && command_place_is_newer(c)) ||
-           (c->kind == COMMAND_ORDER_CANCEL && c->order_cancel.lines_count > 0) ||
-           (c->kind == COMMAND_ORDER_REFUND && is_partial_refund(c)) || command_by(c).len > 0 ||
-           c->claims_version != 0;
-}
+/* Who checks a row. Released engines let some commands and fields pass, and their decisions are final. LEADER marks those. It
+ * has no effect on a format after LENIENT_FORMAT_MAX, so the engine does check a new option of a sale. */
+enum checker { BOTH, LEADER };
+#define LENIENT_FORMAT_MAX 7u
 
-/* Money of refunds that came again. */
-static bool regains_money(const struct command *c)
-{
-    return (c->kind == COMMAND_PAYMENT_REFUNDED && c->payment_refunded.as_of_ms != 0) ||
-           (c->kind == COMMAND_ORDER_RECALL && command_recall_is_newer(&c->order_recall.order));
-}
+#define IS(name) (kind == COMMAND_##name)
+#define RECALLED (&c->order_recall.order)
 
-/* Whether an older kind carries extras, parts or an exchange. */
-static bool has_format_5_field(const struct command *c)
-{
-    return (c->kind == COMMAND_ORDER_PLACE && c->order_place.extras.count > 0) ||
-           (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_extras) ||
-           (c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras) ||
-           (c->kind == COMMAND_SKU_PUT && c->sku_put.parts.count > 0) ||
-           (c->kind == COMMAND_ORDER_RECALL && command_recall_has_format_5(&c->order_recall.order));
-}
+/* A new field adds a row with BOTH, unless it is in one of the tables to which the first rows refer. */
+/* clang-format off */
+#define COMMAND_FORMATS(TABLE, FIELD) \
+    /*    command              checker             the format that another table requires */ \
+    TABLE(true,                kind_checker(kind), command_kind_format(kind)) \
+    TABLE(IS(SALE_PUT),        LEADER,             command_sale_format(&c->sale_put)) \
+    TABLE(IS(PAGE_SET),        LEADER,             sale_page_format(&c->page_set.page)) \
+    TABLE(IS(ORDER_PLACE),     BOTH,               order_texts_format(c->order_place.texts)) \
+    TABLE(IS(ORDER_REPLACE),   BOTH,               order_texts_format(c->order_replace.texts)) \
+    TABLE(IS(ORDER_DESCRIBE),  BOTH,               order_texts_given_format(c->order_describe.given)) \
+    TABLE(IS(ORDER_RECALL),    BOTH,               order_texts_format(RECALLED->texts)) \
+    TABLE(IS(LIMITS_RAISE),    BOTH,               limits_format(&c->limits_raise)) \
+    /*    command                checker format, if it has this */ \
+    FIELD(IS(ORDER_DESCRIBE),    BOTH,   6, c->order_describe.sets_exchanges) \
+    FIELD(IS(ORDER_RECALL),      BOTH,   6, RECALLED->status != ORDER_NONE && RECALLED->exchanges_closed) \
+    FIELD(IS(ORDER_RECALL),      BOTH,   6, RECALLED->extras_version != 0) \
+    FIELD(IS(ORDER_REFUND),      BOTH,   6, command_refund_states_both(c)) \
+    FIELD(IS(PAYMENT_REPORT),    LEADER, 6, c->payment.has_extras && c->payment.order_version != 0) \
+    FIELD(IS(ORDER_DESCRIBE),    BOTH,   5, c->order_describe.sets_extras) \
+    FIELD(IS(ORDER_PLACE),       BOTH,   5, c->order_place.extras.count > 0) \
+    FIELD(IS(ORDER_RECALL),      BOTH,   5, command_recall_has_format_5(RECALLED)) \
+    FIELD(IS(PAYMENT_REPORT),    LEADER, 5, c->payment.has_extras) \
+    FIELD(IS(SKU_PUT),           BOTH,   5, c->sku_put.parts.count > 0) \
+    FIELD(true,                  LEADER, 4, author_is_known(&c->author)) \
+    FIELD(IS(ORDER_RECALL),      LEADER, 3, command_recall_is_newer(RECALLED)) \
+    FIELD(IS(PAYMENT_REFUNDED),  LEADER, 3, c->payment_refunded.as_of_ms != 0) \
+    FIELD(true,                  LEADER, 3, c->if_version != 0) \
+    FIELD(IS(ELIGIBILITY_GRANT), LEADER, 2, c->eligibility.use_by_ms != 0) \
+    FIELD(IS(ORDER_CANCEL),      LEADER, 2, c->order_cancel.lines_count > 0) \
+    FIELD(IS(ORDER_PLACE),       BOTH,   2, command_place_is_newer(c)) \
+    FIELD(IS(ORDER_REFUND),      LEADER, 2, is_partial_refund(c)) \
+    FIELD(IS(SKU_PUT),           LEADER, 2, c->sku_put.sets_low_units) \
+    FIELD(true,                  LEADER, 2, c->claims_version != 0) \
+    FIELD(true,                  LEADER, 2, command_by(c).len > 0) \
+    FIELD(true,                  LEADER, 2, !command_has_plain_ids(c)) /* last, because it encodes the command */
+/* clang-format on */
 
-static bool has_version_of_extras(const struct command *c)
+static enum checker kind_checker(enum command_kind kind)
 {
-    return (c->kind == COMMAND_PAYMENT_REPORT && c->payment.has_extras &&
-            c->payment.order_version != 0) ||
-           (c->kind == COMMAND_ORDER_RECALL && c->order_recall.order.extras_version != 0);
-}
-
-/* Whether it closes an order to its buyer's exchanges, opens one, or recalls one that is closed. */
-static bool sets_exchanges(const struct command *c)
-{
-    const struct order_view *recalled = &c->order_recall.order;
-    return (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_exchanges) ||
-           (c->kind == COMMAND_ORDER_RECALL && recalled->status != ORDER_NONE &&
-            recalled->exchanges_closed);
-}
-
-static bool raises_events_max(const struct command *c)
-{
-    return c->kind == COMMAND_LIMITS_RAISE && c->limits_raise.events_max != 0;
-}
-
-/* Of the texts of an order that the command carries or changes. */
-static uint32_t texts_format(const struct command *c)
-{
-    switch ((int)c->kind) { /* an int: the others have none */
-    case COMMAND_ORDER_PLACE:
-        return order_texts_format(c->order_place.texts);
+    switch ((int)kind) { /* an int: the list is final */
+    case COMMAND_INIT:   /* these two put their own format in force */
+    case COMMAND_FORMAT_RAISE:
+    case COMMAND_STOCK_COUNT:
     case COMMAND_ORDER_REPLACE:
-        return order_texts_format(c->order_replace.texts);
-    case COMMAND_ORDER_RECALL:
-        return order_texts_format(c->order_recall.order.texts);
-    case COMMAND_ORDER_DESCRIBE:
-        return order_texts_given_format(c->order_describe.given);
+    case COMMAND_PAYMENT_REPORT:
+    case COMMAND_PAYMENT_RETURNED:
+    case COMMAND_SALE_CLEAR:
+    case COMMAND_SALE_DRAW:
+    case COMMAND_LINE_ENTER:
+    case COMMAND_LINE_LEAVE:
+    case COMMAND_NOTE:
+    case COMMAND_CREDENTIAL_REVOKE:
+    case COMMAND_AUTHOR_ERASE:
+    case COMMAND_PAGE_SET:
+        return LEADER;
     default:
-        return FORMAT_INITIAL;
+        return BOTH;
     }
+}
+
+static uint32_t limits_format(const struct command_limits *raised)
+{
+    return raised->events_max != 0 ? engine_limit_raise_format(LIMIT_EVENTS) : FORMAT_INITIAL;
+}
+
+static bool is_checked(enum checker checker, uint32_t format, bool is_engine)
+{
+    return !is_engine || checker == BOTH || format > LENIENT_FORMAT_MAX;
+}
+
+/* The table is inlined, so that the compiler chooses the rows of an order. */
+#define FORMAT_INLINE static inline __attribute__((always_inline))
+
+/* The highest of `needed` and the formats of the command's rows. A field that cannot raise it is not read. */
+FORMAT_INLINE uint32_t format_needed(const struct command *c, enum command_kind kind,
+                                     uint32_t needed, bool is_engine)
+{
+#define FIELD(is_command, checker, format, is_used)                                                \
+    if (is_command) {                                                                              \
+        uint32_t since = (format);                                                                 \
+        if (since > needed && is_checked(checker, since, is_engine) && (is_used)) {                \
+            needed = since;                                                                        \
+        }                                                                                          \
+    }
+#define TABLE(is_command, checker, format) FIELD(is_command, checker, format, true)
+    COMMAND_FORMATS(TABLE, FIELD)
+#undef TABLE
+#undef FIELD
+    return needed;
+}
+
+FORMAT_INLINE bool fits(const struct command *c, uint32_t format, bool is_engine)
+{
+    if (c->kind == COMMAND_ORDER_PLACE) {
+        return format_needed(c, COMMAND_ORDER_PLACE, format, is_engine) == format;
+    }
+    return format_needed(c, c->kind, format, is_engine) == format;
 }
 
 uint32_t command_format(const struct command *c)
 {
-    /* A new field adds a line here, unless one of these parts has a table of its fields. */
-    const uint32_t parts[] = {
-        command_kind_format(c->kind),
-        texts_format(c),
-        c->kind == COMMAND_SALE_PUT ? command_sale_format(&c->sale_put) : FORMAT_INITIAL,
-        c->kind == COMMAND_PAGE_SET ? sale_page_format(&c->page_set.page) : FORMAT_INITIAL,
-        has_newer_field(c) ? 2 : FORMAT_INITIAL,
-        c->if_version != 0 || regains_money(c) ? 3 : FORMAT_INITIAL,
-        author_is_known(&c->author) ? 4 : FORMAT_INITIAL,
-        has_format_5_field(c) ? 5 : FORMAT_INITIAL,
-        has_version_of_extras(c) ? 6 : FORMAT_INITIAL,
-        sets_exchanges(c) ? 6 : FORMAT_INITIAL,
-        c->kind == COMMAND_ORDER_REFUND && command_refund_states_both(c) ? 6 : FORMAT_INITIAL,
-        raises_events_max(c) ? engine_limit_raise_format(LIMIT_EVENTS) : FORMAT_INITIAL,
-    };
-    uint32_t format = FORMAT_INITIAL;
-    for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
-        format = format_max(format, parts[i]);
-    }
-    /* Last, because it encodes the whole command. */
-    return format == FORMAT_INITIAL && !command_has_plain_ids(c) ? 2 : format;
+    return format_needed(c, c->kind, FORMAT_INITIAL, false);
+}
+
+bool command_can_be_proposed(const struct command *c, uint32_t format)
+{
+    return fits(c, format, false);
+}
+
+bool command_can_be_applied(const struct command *c, uint32_t format)
+{
+    return fits(c, format, true);
 }

@@ -24,6 +24,11 @@ void command_code_parts(struct codec *c, struct sku_parts *parts);
 bool command_code_recall(struct codec *c, struct command_recall *q);
 /* Money of units that went back is here, or a paid order has no unit: since format 3. */
 bool command_recall_is_newer(const struct order_view *o);
+/* Whether a recalled order has extras, an exchange or consumed units. */
+bool command_recall_has_format_5(const struct order_view *o);
+
+/* Whether an ORDER_PLACE uses a field that came after format 1. */
+bool command_place_is_newer(const struct command *c);
 
 /* A sale's definition (command_sale.c). Returns the bits of fields that only a newer program knows. */
 uint32_t command_code_sale(struct codec *c, struct command_sale *s);

@@ -186,7 +186,7 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
         data = signed_one;
         CHECK(size > 0);
     }
-    if (format < FORMAT_NEWEST && command_format(&c) > format) { /* until it is raised */
+    if (format < FORMAT_NEWEST && !command_can_be_proposed(&c, format)) { /* until it is raised */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     }
     if (!hold_admits(n->group, &c, !by_program && author_is_staff(author))) {

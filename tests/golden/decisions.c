@@ -3,7 +3,7 @@
  * Usage: decisions FILE
  *
  * It fails when a rule has changed for the format that was in force: restarts replay old logs, and
- * nodes of both releases run side by side. The cure is to ask format_in_force (engine/state/state.h), not
+ * nodes of both releases run side by side. The cure is to ask rule_in_force (engine/state/state.h), not
  * another file. */
 #include <inttypes.h>
 #include <stdio.h>
