@@ -24,6 +24,7 @@ endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
 test('golden-stories-7', scenario, args: files('stories_format_7.scenario'), suite: 'table')
 test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite: 'table')
+test('golden-before-8', scenario, args: files('before_format_8.scenario'), suite: 'table')
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
