@@ -28,6 +28,9 @@ test('variables-finds', python, args: [files('test_variables.py')], suite: 'lint
 test('engine-cycles', python, suite: 'tidy',
   args: [files('engine_cycles.py'), meson.project_source_root(), engine_lib, proto_lib, node_pb_lib, base_lib])
 test('engine-cycles-finds', python, args: [files('test_engine_cycles.py')], suite: 'lint', timeout: 300)
+# The engine asks for data formats by the name of a rule.
+test('format-checks', python, args: [files('format_checks.py'), meson.project_source_root()], suite: 'tidy')
+test('format-checks-finds', python, args: [files('test_format_checks.py')], suite: 'lint')
 # What is linked together has every name once.
 test('duplicate-symbols', python, args: [files('duplicate_symbols.py'), base_lib, proto_lib, proto_json_lib, net_lib, node_pb_lib, engine_lib,
   raft_lib, connect_lib, migrate_lib, storage_lib, server_lib, relay_sink_lib, relay_lib, sheet_lib, ctl_lib], suite: 'tidy', timeout: 300)
