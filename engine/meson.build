@@ -15,6 +15,7 @@ engine_sources = files(
   'refunds/exchange_price.c', 'refunds/order_exchange.c', 'refunds/order_refund.c', 'refunds/order_restock.c',
   'refunds/refund_plan.c', 'refunds/unit_worth.c',
   'payments/payment.c', 'payments/payment_part.c', 'payments/payment_refund.c', 'payments/payment_regain.c',
+  'payments/payment_check.c', 'payments/payment_older.c', 'payments/payment_settle.c',
   'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c', 'cluster/order_evict.c',
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',

@@ -90,8 +90,8 @@ static void store_values(struct engine *e, uint32_t slot, struct reply *r)
 {
     uint64_t *fields[FIELDS];
     struct answer *a = answer_edit(e, slot);
-    unsigned room = rule_in_force(e, RULE_WHOLE_REPLY_IS_KEPT) ? FIELDS : ANSWER_VALUES_MAX,
-             values = 0;
+    unsigned room = rule_in_force(e, RULE_WHOLE_REPLY_IS_KEPT) ? FIELDS : ANSWER_VALUES_MAX;
+    unsigned values = 0;
     reply_fields(r, fields);
     for (unsigned i = 0; i < FIELDS && values < room; i++) {
         bool witness = i == FIELD_WITNESS && r->result != RESULT_SOLD_OUT;
@@ -126,9 +126,8 @@ void idempotency_store(struct engine *e, const struct intent *in, const struct r
     a->line = (uint8_t)r.line;
     memcpy(a->currency, r.currency, sizeof a->currency);
     bool refused_order = in->command.kind == COMMAND_ORDER_PLACE && r.result != RESULT_OK;
-    a->sale = refused_order && rule_in_force(e, RULE_REFUSALS_LEAVE_ROOM)
-                  ? 0
-                  : e->about.sale; /* kept for its time */
+    bool leaves_early = refused_order && rule_in_force(e, RULE_REFUSALS_LEAVE_ROOM);
+    a->sale = leaves_early ? 0 : e->about.sale; /* kept for its time */
     a->sku = e->about.sku;
     store_values(e, slot, &r);
     rehearsal_note_answer(e, &in->command, slot);

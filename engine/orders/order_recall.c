@@ -70,10 +70,9 @@ static bool resolve_lines(const struct engine *e, const struct order_view *q,
 /* Only a paid order is exchanged, and it gives back all its units. Otherwise the row was changed by hand. */
 static bool is_exchange_consistent(const struct engine *e, const struct order_view *q)
 {
-    bool exchanged =
-        q->replaced_by != 0 && (q->status == ORDER_PAID || q->status == ORDER_REFUNDED);
-    for (uint32_t i = 0;
-         exchanged && rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED) && i < q->lines_count; i++) {
+    bool exchanged = rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED) && q->replaced_by != 0 &&
+                     (q->status == ORDER_PAID || q->status == ORDER_REFUNDED);
+    for (uint32_t i = 0; exchanged && i < q->lines_count; i++) {
         if (q->status == ORDER_PAID ? q->lines[i].refunded != q->lines[i].quantity
                                     : q->lines[i].consumed != 0) {
             return false;
@@ -93,8 +92,9 @@ static bool is_successor_consistent(const struct engine *e, const struct order_v
 static void write_refunded(struct engine *e, const struct order_view *q, uint32_t slot)
 {
     uint32_t refunded[ORDER_LINES_MAX];
-    bool consumed = false, exchanged = q->replaced_by != 0 && q->status == ORDER_REFUNDED &&
-                                       rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED);
+    bool consumed = false;
+    bool exchanged = q->replaced_by != 0 && q->status == ORDER_REFUNDED &&
+                     rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED);
     for (uint32_t i = 0; i < q->lines_count; i++) {
         consumed = consumed || q->lines[i].consumed > 0;
     }

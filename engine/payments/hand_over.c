@@ -12,8 +12,10 @@
 
 uint64_t hand_over_follow(const struct engine *e, uint64_t id, uint64_t *archived)
 {
-    for (int i = 0; rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED) && id != 0 && i < HAND_OVERS_MAX;
-         i++) {
+    if (!rule_in_force(e, RULE_ORDERS_ARE_EXCHANGED)) {
+        return id;
+    }
+    for (int i = 0; id != 0 && i < HAND_OVERS_MAX; i++) {
         uint32_t slot = order_find(e, id);
         uint64_t next_id =
             order_at(e, slot)->status == ORDER_CANCELLED ? order_replaced_by(e, slot) : 0;

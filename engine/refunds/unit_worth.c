@@ -8,9 +8,8 @@
 
 int64_t order_money_held(const struct engine *e, uint32_t slot)
 {
-    return order_at(e, slot)->amount - (rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)
-                                            ? order_more_at(e, slot)->refunded_amount
-                                            : 0);
+    bool has_sum = rule_in_force(e, RULE_REFUNDS_ARE_SUMMED);
+    return order_at(e, slot)->amount - (has_sum ? order_more_at(e, slot)->refunded_amount : 0);
 }
 
 int64_t order_pair_paid_for(const struct engine *e, struct order_pair pair, int64_t price)

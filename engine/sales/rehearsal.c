@@ -19,7 +19,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/order_settle.h"
-#include "engine/payments/payment.h"
+#include "engine/payments/payment_settle.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/refunds/order_restock.h"
 #include "engine/sales/draw.h"

@@ -5,6 +5,7 @@
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/unit_worth.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/parts.h"
@@ -190,10 +191,7 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     out->lines_count = order_lines(e, o, lines);
     order_lines_left(e, slot, left);
     bool refunded = o->status == ORDER_REFUNDED;
-    out->refunded_amount = refunded ? o->amount
-                           : rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)
-                               ? order_more_at(e, slot)->refunded_amount
-                               : 0;
+    out->refunded_amount = o->amount - (refunded ? 0 : order_money_held(e, slot));
     bool restockable =
         (o->marks & ORDER_UNITS_CONSUMED) != 0 && rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK);
     for (uint32_t i = 0; i < out->lines_count; i++) {

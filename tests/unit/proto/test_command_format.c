@@ -47,10 +47,27 @@ static void test_highest_part_decides(void **state)
         struct command c = command_sample(cases[i].kind);
         future_part = PART_NONE;
         assert_in_range(command_format(&c), FORMAT_INITIAL, FORMAT_NEWEST);
+        assert_true(command_can_be_proposed(&c, FORMAT_NEWEST));
+        assert_true(command_can_be_applied(&c, FORMAT_NEWEST));
         future_part = cases[i].part;
+        assert_false(command_can_be_proposed(&c, FORMAT_NEWEST));
+        assert_false(command_can_be_applied(&c, FORMAT_NEWEST));
         assert_int_equal(command_format(&c), FORMAT_FUTURE);
         c.author.from = STR_LITERAL("192.0.2.7"); /* a part of format 4 does not cap it */
         assert_int_equal(command_format(&c), FORMAT_FUTURE);
+    }
+}
+
+static void test_leader_checks_every_kind(void **state)
+{
+    (void)state;
+    future_part = PART_NONE;
+    for (int kind = 1; kind <= COMMAND_KIND_MAX; kind++) {
+        const struct command c = command_sample((enum command_kind)kind);
+        uint32_t needed = command_format(&c);
+        assert_false(command_can_be_proposed(&c, needed - 1));
+        assert_true(command_can_be_proposed(&c, needed));
+        assert_true(command_can_be_applied(&c, needed));
     }
 }
 
@@ -69,6 +86,7 @@ static void test_tables_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_highest_part_decides),
+                                       cmocka_unit_test(test_leader_checks_every_kind),
                                        cmocka_unit_test(test_tables_are_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,100 @@
+/* Decides whether an order takes a payment, and changes no record. An expired order must get its units again, which the gate
+ * decides (gate.c). */
+#include "engine/payments/payment_check.h"
+
+#include "engine/orders/gate.h"
+#include "engine/orders/order.h"
+#include "engine/payments/returnable.h"
+#include "engine/refunds/order_refund.h"
+#include "engine/sales/sale.h"
+#include "engine/state/derived.h"
+
+/* Platforms tell times in whole seconds, by clocks of their own: as with signatures. */
+#define PAID_EARLIER_MS (INT64_C(5) * 60 * 1000)
+
+/* The buyer may have paid while the order took the place of another one, or of several. */
+#define ORDERS_BEFORE_MAX 16
+static int64_t first_created_ms(const struct engine *e, uint32_t slot)
+{
+    int64_t created_ms = order_at(e, slot)->created_ms;
+    for (int i = 0; i < ORDERS_BEFORE_MAX && slot != 0; i++) {
+        created_ms = order_at(e, slot)->created_ms;
+        slot = order_find(e, order_details_at(e, slot)->replaces);
+    }
+    return created_ms;
+}
+
+/* When the money was sent, as far as that can be: not long before the order, not in the future. */
+static int64_t sent_ms(const struct engine *e, uint32_t slot, const struct command *c)
+{
+    int64_t now = e->root->time_ms, paid = c->payment.paid_ms;
+    bool can_be = paid != 0 && paid <= now && paid >= first_created_ms(e, slot) - PAID_EARLIER_MS;
+    return can_be ? paid : now;
+}
+
+enum result payment_check_units(struct engine *e, uint32_t slot, bool sent_in_time,
+                                bool is_repeated)
+{
+    const struct order *o = order_at(e, slot);
+    const struct member *m = member_at(e, o->member);
+    struct order_request q = {
+        .sale = m->sale, .user = m->user, .member = o->member, .rest_of = slot};
+    q.count = order_lines(e, o, q.line);
+    q.units = lines_units(q.line, q.count);
+    if (q.units > UINT32_MAX - m->units) {
+        return RESULT_ORDER_LIMIT_REACHED; /* beyond what can be counted */
+    }
+    bool could_order = gate_is_open(e, &q);
+    for (uint32_t i = 0; i < q.count; i++) {
+        const struct offer *offer = sale_offer(e, q.sale, q.line[i].sku);
+        q.allowance[i] = offer != NULL ? offer->oversell_allowance : 0;
+        could_order =
+            could_order && offer != NULL && q.line[i].quantity <= offer->units_per_order_max;
+    }
+    if (is_repeated) {
+        q.way = WAY_REPEATED_PAYMENT;
+    } else if (sent_in_time || !rule_in_force(e, RULE_LATE_PAYMENT_HAS_LIMITS)) {
+        q.way = WAY_PAYMENT_IN_TIME;
+    } else {
+        q.way = could_order ? WAY_LATE_PAYMENT_AS_ORDER : WAY_LATE_PAYMENT;
+    }
+    struct reply unused = e->blank;
+    enum result result = gate_check(e, &q, &unused);
+    e->about.sku = order_first_sku(e, o); /* not the SKU that is sold out */
+    return result;
+}
+
+static struct payment_outcome check_late(struct engine *e, uint32_t slot, const struct command *c)
+{
+    bool sent_in_time = sent_ms(e, slot, c) < order_at(e, slot)->pay_by_ms;
+    bool is_repeated = gate_is_repeated(e, c->payment.event);
+    bool accepts = sent_in_time || is_repeated ||
+                   sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
+    enum result units =
+        accepts ? payment_check_units(e, slot, sent_in_time, is_repeated) : RESULT_SOLD_OUT;
+    if (units == RESULT_ARCHIVED) {
+        return (struct payment_outcome){.result = RESULT_ARCHIVED};
+    }
+    bool accepted = units == RESULT_OK;
+    return (struct payment_outcome){.accepted = accepted, .forgiven = sent_in_time || accepted};
+}
+
+struct payment_outcome payment_check(struct engine *e, uint32_t slot, const struct command *c,
+                                     int64_t refunded, bool is_retimed)
+{
+    const struct order *o = order_at(e, slot);
+    bool pending = o->status == ORDER_PENDING_PAYMENT || order_is_gift(e, slot);
+    if (!pending && !is_retimed && o->status != ORDER_EXPIRED) {
+        return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE};
+    }
+    if (!payment_fits(e, slot, c)) {
+        return (struct payment_outcome){.result = RESULT_AMOUNT_MISMATCH};
+    }
+    if (refunded > 0 && refunded == c->payment.amount) {
+        return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE}; /* the money is gone */
+    }
+    if (pending) {
+        return (struct payment_outcome){.in_time = true, .accepted = true};
+    }
+    return check_late(e, slot, c);
+}
