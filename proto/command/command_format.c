@@ -20,7 +20,7 @@ enum checker { BOTH, LEADER };
     TABLE(true,                kind_checker(kind), command_kind_format(kind)) \
     TABLE(IS(SALE_PUT),        LEADER,             command_sale_format(&c->sale_put)) \
     TABLE(IS(PAGE_SET),        LEADER,             sale_page_format(&c->page_set.page)) \
-    TABLE(IS(ORDER_PLACE),     BOTH,               order_texts_format(c->order_place.texts)) \
+    TABLE(IS(ORDER_PLACE),     BOTH,               further_texts_format(c->order_place.texts)) \
     TABLE(IS(ORDER_REPLACE),   BOTH,               order_texts_format(c->order_replace.texts)) \
     TABLE(IS(ORDER_DESCRIBE),  BOTH,               order_texts_given_format(c->order_describe.given)) \
     TABLE(IS(ORDER_RECALL),    BOTH,               order_texts_format(RECALLED->texts)) \
@@ -71,6 +71,12 @@ static enum checker kind_checker(enum command_kind kind)
     default:
         return BOTH;
     }
+}
+
+/* A plain order is spared the call. command_place_is_newer covers the reference. */
+static uint32_t further_texts_format(const struct str texts[static ORDER_TEXT_COUNT])
+{
+    return order_texts_more(texts) ? order_texts_format(texts) : FORMAT_INITIAL;
 }
 
 static uint32_t limits_format(const struct command_limits *raised)

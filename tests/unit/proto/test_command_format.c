@@ -45,6 +45,9 @@ static void test_highest_part_decides(void **state)
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
         struct command c = command_sample(cases[i].kind);
+        if (c.kind == COMMAND_ORDER_PLACE) {
+            c.order_place.texts[ORDER_TEXT_NOTE] = STR_LITERAL("Leave it at the door");
+        }
         future_part = PART_NONE;
         assert_in_range(command_format(&c), FORMAT_INITIAL, FORMAT_NEWEST);
         assert_true(command_can_be_proposed(&c, FORMAT_NEWEST));
