@@ -14,6 +14,7 @@
 
 #include "gateway/api/gateway.h"
 #include "gateway/api/handlers/payment_version.h"
+#include "gateway/api/handlers/stock_count.h"
 #include "gateway/api/upstream/author.h"
 #include "gateway/http/http_exchange.h"
 #include "net/client/client.h"
@@ -21,7 +22,6 @@
 #include "proto/json/json_write.h"
 #include "proto/limits.h"
 #include "proto/problem/problem.h"
-#include "proto/record/held_back.h"
 
 #define EXCHANGE_PARAMS_MAX     2
 #define EXCHANGE_QUERY_MAX      12
@@ -30,6 +30,7 @@
 #define REQUEST_ID_SIZE_MAX     128
 
 struct command;
+struct count_batch;
 struct exchange;
 struct forward_call;
 struct rendering;
@@ -130,11 +131,9 @@ struct exchange {
     struct exchange_command command;
     struct exchange_read read;
     struct author author;
-    struct {
-        int64_t counted, unshipped, sold, deducted;
-        struct str reason;
-        struct held_back held;
-    } count;                 /* of a stock count: handlers/stock_count.c */
+    struct stock_count count;
+    struct stock_retry count_retry;
+    struct count_batch *count_batch;
     struct json_fault fault; /* the first in the body */
     struct version_check version_check;
     char scope_text[SCOPE_SIZE_MAX + 1];

@@ -8,6 +8,8 @@
 #include "proto/node.pb-c.h"
 #include "proto/record/record.h"
 
+#define LOOKUP_SKUS_MAX 100 /* SKUs that one request reads by ID */
+
 extern const struct record record_sku;         /* struct sku_view */
 extern const struct record record_sku_part;    /* struct sku_part */
 extern const struct record record_offer;       /* struct offer_view */

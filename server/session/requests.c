@@ -147,7 +147,7 @@ static bool is_read(Holdfast__Request__BodyCase what)
            what == HOLDFAST__REQUEST__BODY_LIST_SINKS ||
            what == HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG ||
            what == HOLDFAST__REQUEST__BODY_LIST_REVOKED ||
-           what == HOLDFAST__REQUEST__BODY_GET_PAGE ||
+           what == HOLDFAST__REQUEST__BODY_GET_PAGE || what == HOLDFAST__REQUEST__BODY_GET_SKUS ||
            what == HOLDFAST__REQUEST__BODY_MARKED_DIGEST;
 }
 

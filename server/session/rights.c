@@ -18,6 +18,7 @@ static const struct {
     uint16_t kinds;
 } requests[] = {
     {BODY(GET_SKU), STOCK},
+    {BODY(GET_SKUS), STOCK},
     {BODY(LIST_SKUS), STOCK},
     {BODY(LIST_STOCK_CHANGES), STOCK},
     {BODY(LIST_MISSING), STOCK | CREDENTIAL_SUPPORT | CREDENTIAL_FINANCE},

@@ -41,6 +41,8 @@ static const struct {
     {"POST /v1/orders/%s/pay", true},
     {"PATCH /v1/orders/%s", false},
     {"POST /v1/sales/s/eligibilities/batch", false},
+    {"POST /v1/stock/lookups", false},
+    {"POST /v1/stock/counts", true},
 };
 
 void fuzz_begin(void)
@@ -271,6 +273,12 @@ static void seed_format_5(void)
     seed("order-patch", 17, "{\"reference\":\"cart/17\",\"note\":null," EXTRAS "}");
     seed("eligibility-batch", 18,
          "{\"user_ids\":[\"u3\",\"u9\",\"u3\"],\"use_by\":\"2033-11-14T22:00:00Z\"}");
+    seed("stock-lookup", 19, "{\"skus\":[\"B\",\"none\",\"A\",\"B\"]}");
+    seed("stock-counts", 20,
+         "{\"counts\":[{\"key\":\"a\",\"sku\":\"A\",\"counted\":9,\"unshipped\":1,\"sold\":2},"
+         "{\"key\":\"b\",\"sku\":\"B\",\"counted\":1000000000000,\"unshipped\":0,\"sold\":1}]}");
+    seed("stock-totals", 20,
+         "{\"counts\":[{\"key\":\"a\",\"sku\":\"A\",\"counted\":9,\"reason\":\"shelf\"}]}");
 }
 
 void fuzz_seeds(void)

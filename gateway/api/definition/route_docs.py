@@ -585,6 +585,20 @@ STOCK = {
         problems="VERSION_REQUIRED, NOT_FOUND (a version was expected), STALE_VERSION, INVALID_PARTS, SKU_HAS_PARTS "
                  "(`low_units`), CAPACITY (`skus_max`)"),
     "getSku": Doc(problems="NOT_FOUND"),
+    "lookUpStock": Doc(
+        """
+        Reads up to 100 SKUs at one log index, such as those of a cart. An unknown SKU does not affect the others. A kit shows
+        how many units can be assembled, so items that share a part show the same units.
+
+        This is a read: it needs no idempotency key, counts as one read for [rate limits](limits.md#rate-limits), and works while
+        the cluster is on hold. It can return 501 `UNSUPPORTED` as long as any node runs release 0.5.0 or older.
+        """,
+        example=r"""
+        ```
+        POST /v1/stock/lookups
+        {"skus": ["A", "B"]}
+        ```
+        """),
     "listSkus": Doc(),
     "adjustStock": Doc(problems="NOT_FOUND, SKU_HAS_PARTS, INSUFFICIENT_STOCK, BACKLOG_FULL"),
     "countStock": Doc(
@@ -603,12 +617,34 @@ STOCK = {
         Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
         replace the `Idempotency-Key`: a retry with the same key returns the original response.
 
+        Prefer `sold`: if only the ETag dates a count, its retry can get
+        `IDEMPOTENCY_KEY_REUSED` with another ETag, or at a gateway of release 0.5.0 or older. Without PostgreSQL, that can also
+        happen after the SKU has changed again, and a lower count under the same key can be mistaken for a retry. None of these
+        requests changes the stock.
+
         After a restore, a count [treats the units of lost orders as sold](../guides/warehouse.md#counting-after-a-restore), and
-        its response has their number in `held_back`. A restored cluster responds to a count without `unshipped` with 503
-        `ARCHIVE_AWAY` while PostgreSQL cannot be read.
+        its response has their number in `held_back`. A restored cluster responds with 503 `ARCHIVE_AWAY` while PostgreSQL cannot
+        be read, if the count has no `unshipped` or if that exceeds its `sold`.
         """,
         problems="NOT_FOUND, SKU_HAS_PARTS, INVALID_REQUEST (more unshipped than sold units), INSUFFICIENT_STOCK, "
                  "BACKLOG_FULL"),
+    "countStocks": Doc(
+        """
+        Applies up to 1,000 [stock counts](routes.md#report-a-stock-count). A count with `unshipped` must have `sold`, which you
+        [look up before counting](../guides/warehouse.md#counting-many-products-from-a-program). There is no `If-Match` for the
+        items, so a count overwrites any change of `received` since the lookup.
+
+        A refused count does not affect the others. If the body itself is invalid, the response is 400 and nothing changes.
+        If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same keys.
+        Data format 1 has no counts, so each item gets 501 `UNSUPPORTED` there.
+        """,
+        example=r"""
+        ```
+        POST /v1/stock/counts
+        {"counts": [{"key": "stocktake-7-A", "sku": "A", "counted": 37, "unshipped": 5, "sold": 20},
+                    {"key": "stocktake-7-B", "sku": "B", "counted": 12, "unshipped": 0, "sold": 0}]}
+        ```
+        """),
     "writeOffStock": Doc(
         "A write-off takes available units first, and then units that orders hold.",
         problems="NOT_FOUND, SKU_HAS_PARTS, INSUFFICIENT_STOCK, BACKLOG_FULL"),

@@ -42,6 +42,13 @@ SKU: Fields = {
     "parts": field(list_of(record({"sku!": "Id", "quantity!": INT})),
                    "what one unit is made of; the figures are then what the scarcest part allows. Absent without parts"),
 }
+COUNT: Fields = {
+    "counted!": field(UNITS, "the units on the shelf"),
+    "unshipped": field(UNITS, "how many of the counted units are sold; default: all sold units"),
+    "sold": field(UNITS, "the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect "
+                         "the result"),
+    "reason": REASON,
+}
 STOCK_CHANGE_KIND = one_of("adjustment", "count", "write_off", "refund")
 MISSING_ORDER: Fields = {
     "id!": field("OrderId", "the same as `order_id`"),
@@ -257,6 +264,14 @@ SCHEMAS: dict[str, Schema] = {
     "Empty": body({}),
 
     "Sku": record(SKU),
+    "StockLookupPost": body({"skus!": field(list_of("Id"), "the SKUs to read", minItems=1, maxItems=100)}),
+    "StockLookup": record({
+        "items!": field(list_of(record({
+            "id!": SKU["id!"],
+            **{name.rstrip("!"): kind for name, kind in SKU.items() if name != "id!"},
+            "problem": field("Problem", "`NOT_FOUND` if there is no such SKU; the only other field is then `id`"),
+        })), "one item for each requested SKU, in the sequence of the request"),
+    }),
     "SkuPut": body({
         "title": field(TEXT, "the name that buyers see; default: empty", maxLength=120),
         "low_units": field(UNITS,
@@ -280,12 +295,23 @@ SCHEMAS: dict[str, Schema] = {
         "delta!": field(INT, "as in the request"),
         "reason": field(TEXT, "as in the request"),
     }),
-    "Count": body({
-        "counted!": field(UNITS, "the units on the shelf"),
-        "unshipped": field(UNITS, "how many of the counted units are sold; default: all sold units"),
-        "sold": field(UNITS, "the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect "
-                             "the result"),
-        "reason": REASON,
+    "Count": body(COUNT),
+    "CountsPost": body({
+        "counts!": field(list_of(body({
+            "key!": field(TEXT, "the count's idempotency key", minLength=1, maxLength=128),
+            "sku!": "Id",
+            **COUNT,
+        })), "at most one count for each SKU", minItems=1, maxItems=1000),
+    }),
+    "CountsReported": record({
+        "results!": field(list_of(record({
+            "key!": field(TEXT, "the count's idempotency key"),
+            "sku!": "Id",
+            "status!": field(INT, "the status that the single count would return"),
+            "change": field(INT, "the resulting change of the total, if the count was applied"),
+            "problem": "Problem",
+            "replayed": field(FLAG, "true if this is the stored response for a known key"),
+        })), "one item for each count, in the sequence of the request"),
     }),
     "Counted": record({
         "sku!": TEXT,

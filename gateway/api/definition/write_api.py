@@ -228,6 +228,8 @@ def function_of(route: Route) -> str:
 
 def flags_of(route: Route) -> list[str]:
     flags = route.flags.split()
+    if route.method == "GET":
+        flags.append("READ")
     if route.body:
         flags.append("BODY" if needs_body(route) else "BODY_OPTIONAL")
     if route.key:

@@ -1,11 +1,15 @@
 /* SKUs: what is counted, and how many of it there are. */
 #include "gateway/api/handlers/handlers.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "gateway/api/request/body.h"
 #include "gateway/api/request/json_lists.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
+#include "proto/record/records.h"
 
 static void got(struct exchange *x, const Holdfast__Response *r)
 {
@@ -19,6 +23,52 @@ static void got(struct exchange *x, const Holdfast__Response *r)
 void skus_get(struct exchange *x)
 {
     upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SKU, 0, got);
+}
+
+/* The node returns the SKUs that exist, in the order of the request. */
+static void looked_up(struct exchange *x, const Holdfast__Response *r)
+{
+    static const struct reply unknown = {.result = RESULT_NOT_FOUND, .detail = SUBJECT_SKU};
+    const json_t *ids = json_object_get(x->document, "skus");
+    size_t found = 0;
+    struct json_writer w = body_begin(x);
+    json_key(&w, STR_LITERAL("items"));
+    json_array_begin(&w);
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        const char *id = json_string_value(json_array_get(ids, i));
+        if (found < r->skus->n_items && strcmp(r->skus->items[found]->id, id) == 0) {
+            json_record(&w, &record_sku, r->skus->items[found++], 0);
+        } else {
+            json_object_begin(&w);
+            json_put(&w, "id", text, str_from(id));
+            json_key(&w, STR_LITERAL("problem"));
+            problem_write_reply(x, &w, &unknown);
+            json_object_end(&w);
+        }
+    }
+    json_array_end(&w);
+    body_send(x, &w, 200);
+}
+
+void skus_look_up(struct exchange *x)
+{
+    char *ids[LOOKUP_SKUS_MAX];
+    struct json_fields f = body_read(x);
+    const json_t *skus = json_read_objects(&f, "skus", 1, LOOKUP_SKUS_MAX);
+    Holdfast__GetSkus get = HOLDFAST__GET_SKUS__INIT;
+    get.ids = ids;
+    get.n_ids = json_array_size(skus);
+    for (size_t i = 0; i < get.n_ids; i++) {
+        ids[i] = (char *)(uintptr_t)json_string_value(json_array_get(skus, i));
+        if (ids[i] == NULL || !str_is_name(str_from(ids[i]), ID_SIZE_MAX)) {
+            char position[24];
+            snprintf(position, sizeof position, "%zu", i);
+            json_fault_set(f.fault, "/skus", position, ID_RULE);
+        }
+    }
+    if (body_is_good(x, &f)) {
+        upstream_read(x, HOLDFAST__REQUEST__BODY_GET_SKUS, &get, 0, looked_up);
+    }
 }
 
 static void was_put(struct exchange *x, const struct command *c, const struct reply *r)

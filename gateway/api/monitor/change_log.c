@@ -7,8 +7,8 @@
 
 void change_log_answer(const struct exchange *x, int status)
 {
-    if ((x->caller.role & ROLES_OF_PEOPLE) == 0 || x->route == NULL ||
-        x->route->method == HTTP_GET || status >= 300 || x->replayed) {
+    if ((x->caller.role & ROLES_OF_PEOPLE) == 0 || x->route == NULL || route_is_read(x->route) ||
+        status >= 300 || x->replayed) {
         return;
     }
     char memory[512], role[16];

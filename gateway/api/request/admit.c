@@ -32,7 +32,7 @@ static enum request_class class_of(const struct exchange *x)
     if (r->flags & ROUTE_FILE || r->handle == health_openapi) {
         return CLASS_FILES;
     }
-    if (r->method != HTTP_GET) {
+    if (!route_is_read(r)) {
         return CLASS_ORDERS;
     }
     bool waits = r->handle == sales_events || exchange_query(x, "wait").ptr != NULL ||

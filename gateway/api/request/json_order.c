@@ -227,7 +227,7 @@ void json_read_price(struct json_fields *f, struct command_price *out)
     out->agreed = json_read_int(f, "amount_max", false, 0, INT64_MAX, &out->amount_max);
 }
 
-static void read_key(struct json_fields *f, struct str *out)
+void json_read_batch_key(struct json_fields *f, struct str *out)
 {
     if (json_read_text(f, "key", true, KEY_SIZE_MAX, out) &&
         !str_is_identifier(*out, KEY_SIZE_MAX)) {
@@ -278,7 +278,7 @@ bool json_order_read(struct str body, json_t **root, struct command_order *out,
 
 static void read_keyed_order(struct json_fields *f, struct keyed_order *out)
 {
-    read_key(f, &out->key);
+    json_read_batch_key(f, &out->key);
     read_order(f, &out->order, true);
     json_read_end(f);
 }

@@ -25,6 +25,9 @@ bool json_orders_read_plain(struct str body, json_t **root, struct keyed_order *
 bool json_orders_read(struct str body, json_t **root, struct keyed_order *orders, size_t *count,
                       struct json_fault *fault);
 
+/* The field "key" of an item in a batch. */
+void json_read_batch_key(struct json_fields *f, struct str *out);
+
 /* The field "lines" of an object: [{"sku", "quantity"}], 1 to ORDER_LINES_MAX. */
 void json_read_lines(struct json_fields *f, struct command_line lines[static ORDER_LINES_MAX],
                      uint8_t *count);

@@ -115,8 +115,8 @@ static size_t answer_size(const struct exchange *x)
         return HTTP_ANSWER_SIZE;
     }
     /* In a rush a read counts with the memory that it needs until it is answered. */
-    bool is_rush = x->gateway->http.requests_count >= RUSH_REQUESTS &&
-                   x->route->method == HTTP_GET && exchange_query(x, "wait").ptr == NULL;
+    bool is_rush = x->gateway->http.requests_count >= RUSH_REQUESTS && route_is_read(x->route) &&
+                   exchange_query(x, "wait").ptr == NULL;
     bool is_page = strstr(x->route->query, "limit ") != NULL;
     size_t least = is_page || is_rush ? HTTP_ANSWER_SIZE * 16 : HTTP_ANSWER_SIZE;
     size_t usual = x->gateway->stats[route_number(x->route)].answer_size;

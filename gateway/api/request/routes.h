@@ -23,6 +23,7 @@ enum route_flag {
     ROUTE_BODY_LARGE = 128, /* up to ROUTE_BODY_LARGE_SIZE instead of HTTP_BODY_SIZE_MAX */
     ROUTE_FILE = 256,       /* for browsers: Authorization, Accept and the query do not matter */
     ROUTE_STATIC = 512,     /* pages of every origin may read it, whatever allow-origin says */
+    ROUTE_READ = 1024,      /* it changes nothing: every GET, and a POST whose body is a query */
 };
 
 #define ON_PUBLIC     1u /* bits by enum listener_kind */
@@ -77,6 +78,11 @@ static inline bool route_is_served(const struct route *r, unsigned listener, enu
 {
     return (r->listeners & 1u << listener) != 0 ||
            (1u << listener == ON_PUBLIC && (r->public_roles & (unsigned)role) != 0);
+}
+
+static inline bool route_is_read(const struct route *r)
+{
+    return (r->flags & ROUTE_READ) != 0;
 }
 
 /* Whether such a resource has an ETag. */

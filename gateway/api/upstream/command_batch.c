@@ -2,6 +2,7 @@
 #include "gateway/api/upstream/command_batch.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "gateway/api/request/body.h"
 #include "gateway/api/response.h"
@@ -16,6 +17,8 @@ struct batch_item {
     struct client_submit submit;
     const uint8_t *command; /* in the batch's commands */
     size_t command_size;
+    char *refusal_detail; /* owned; NULL unless the gateway has refused the command */
+    enum problem refusal;
     enum client_outcome outcome;
     uint64_t retry_after_ms;
     struct reply reply; /* if outcome is CLIENT_OK */
@@ -25,6 +28,7 @@ struct command_batch {
     struct exchange *exchange;
     const struct command_batch_format *format;
     size_t count, left;
+    bool has_refusals;
     struct out commands; /* encoded, one behind the other */
     char commands_memory[EXCHANGE_COMMAND_INLINE];
     struct batch_item items[];
@@ -54,11 +58,14 @@ static void write_result(const struct exchange *x, struct json_writer *w,
 {
     struct command c;
     const struct command_batch_format *format = o->batch->format;
-    const struct reply *r = o->outcome == CLIENT_OK ? &o->reply : NULL;
+    const struct reply *r = &o->reply;
     command_decode_own(&c, o->command, o->command_size);
     json_object_begin(w);
     format->identify(w, &c);
-    if (r == NULL) {
+    if (o->refusal_detail != NULL) {
+        begin_problem(w, o->refusal);
+        problem_write(w, o->refusal, o->refusal_detail, 0);
+    } else if (o->outcome != CLIENT_OK) {
         struct upstream_refusal refusal = upstream_explain(
             x->gateway, o->outcome, o->retry_after_ms, o->command, o->command_size);
         begin_problem(w, refusal.problem);
@@ -93,6 +100,9 @@ static void answer(const struct command_batch *b)
 
 static void batch_free(struct command_batch *b)
 {
+    for (size_t i = 0; b->has_refusals && i < b->count; i++) {
+        free(b->items[i].refusal_detail);
+    }
     out_close(&b->commands);
     free(b);
 }
@@ -138,6 +148,7 @@ struct command_batch *command_batch_create(struct exchange *x, size_t count,
     b->exchange = x;
     b->format = format;
     b->count = 0;
+    b->has_refusals = false;
     out_init(&b->commands, b->commands_memory, sizeof b->commands_memory);
     return b;
 }
@@ -147,9 +158,21 @@ void command_batch_add(struct command_batch *b, const struct command *c)
 {
     struct batch_item *item = &b->items[b->count++];
     item->batch = b;
+    item->refusal_detail = NULL;
     item->command_size = command_encode(c, out_reserve(&b->commands, COMMAND_ROOM), COMMAND_ROOM);
     CHECK(item->command_size > 0);
     out_grow(&b->commands, item->command_size);
+}
+
+void command_batch_add_refused(struct command_batch *b, const struct command *c,
+                               enum problem problem, const char *detail)
+{
+    struct batch_item *item = &b->items[b->count];
+    command_batch_add(b, c);
+    item->refusal = problem;
+    item->refusal_detail = strdup(detail);
+    CHECK(item->refusal_detail != NULL);
+    b->has_refusals = true;
 }
 
 void command_batch_submit(struct command_batch *b)
@@ -158,12 +181,15 @@ void command_batch_submit(struct command_batch *b)
     size_t count = b->count;
     const struct command_author *author = author_of(x);
     const uint8_t *command = (const uint8_t *)b->commands.data;
-    b->left = count + 1; /* this function, too: nothing is answered before all are on their way */
-    exchange_hold(x, HELD_BY_SUBMIT);
+    b->left = count;
     for (size_t i = 0; i < count; i++) {
         struct batch_item *o = &b->items[i];
         o->command = command;
         command += o->command_size;
+        if (o->refusal_detail != NULL) {
+            b->left--;
+            continue;
+        }
         o->submit.retry_after_ms = 0;
         o->outcome = client_submit(x->gateway->client, &o->submit, o->command, o->command_size,
                                    x->deadline_ms, submit_cb);
@@ -173,5 +199,10 @@ void command_batch_submit(struct command_batch *b)
             b->left--;
         }
     }
-    settle(b);
+    if (b->left > 0) {
+        exchange_hold(x, HELD_BY_SUBMIT);
+    } else { /* Nothing was submitted. */
+        answer(b);
+        batch_free(b);
+    }
 }

@@ -25,6 +25,9 @@ struct command_batch *command_batch_create(struct exchange *x, size_t count,
                                            const struct command_batch_format *format);
 /* The command must be well-formed. It is copied. */
 void command_batch_add(struct command_batch *b, const struct command *c);
+/* Likewise, but the command is not submitted, and its result is this problem. */
+void command_batch_add_refused(struct command_batch *b, const struct command *c,
+                               enum problem problem, const char *detail);
 /* Submits the commands. After the last reply, it sends the response and frees the batch. */
 void command_batch_submit(struct command_batch *b);
 

@@ -31,6 +31,7 @@ static const struct {
 #define QUESTION(what, answer, one, subject)                                                       \
     [HOLDFAST__REQUEST__BODY_##what] = {HOLDFAST__RESPONSE__BODY_##answer, one, subject}
     QUESTION(GET_SKU, SKUS, true, "sku"),
+    QUESTION(GET_SKUS, SKUS, false, NULL),
     QUESTION(GET_SALE, SALES, true, "sale"),
     QUESTION(GET_PAGE, PAGES, true, "sale"),
     QUESTION(GET_ORDER, ORDERS, true, "order"),
@@ -347,7 +348,7 @@ static bool read_consistency(struct exchange *x, Holdfast__Request *request, uin
 static void stop_at_shutdown(struct exchange *x, const Holdfast__Request *request)
 {
     struct gateway *g = x->gateway;
-    if (x->route->method == HTTP_GET &&
+    if (route_is_read(x->route) &&
         request->consistency == HOLDFAST__CONSISTENCY__CONSISTENCY_INDEX &&
         exchange_query(x, "min_index").ptr != NULL) {
         /* The call's own deadline comes first. */
@@ -358,7 +359,7 @@ static void stop_at_shutdown(struct exchange *x, const Holdfast__Request *reques
 static void call(struct exchange *x, Holdfast__Request *request, uint64_t target)
 {
     uint64_t until_ms = x->deadline_ms;
-    const struct command_author *author = x->route->method != HTTP_GET ? author_of(x) : NULL;
+    const struct command_author *author = route_is_read(x->route) ? NULL : author_of(x);
     Holdfast__Author named = HOLDFAST__AUTHOR__INIT;
     if (author != NULL) { /* some of these change something, such as who leads */
         named.person = x->author.person;

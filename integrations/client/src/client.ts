@@ -15,7 +15,10 @@ const PATIENCE_MS = 10_000 // a gateway answers within 5 seconds by default
 
 /** Writes without an Idempotency-Key that the API reference calls safe to retry, unless they have an If-Match. */
 const REPEATABLE: readonly OperationId[] =
-    ["applyPayment", "enterLine", "grantEligibilities", "leaveLine", "patchSale", "payOrder", "placeOrders"]
+    ["applyPayment", "countStocks", "enterLine", "grantEligibilities", "leaveLine", "patchSale", "payOrder", "placeOrders"]
+
+/** Reads that use POST, because they have a body. */
+const POSTED_READS: readonly OperationId[] = ["lookUpStock"]
 
 export interface HoldfastOptions {
     /** A gateway's listener. It can have a path, if a proxy serves holdfast under one. */
@@ -143,13 +146,15 @@ export class Holdfast {
             headers.set("content-type", "application/json")
         }
         const waitSeconds = Number(options.query?.wait ?? /\bwait=(\d+)/.exec(headers.get("prefer") ?? "")?.[1]) || 0
+        const isRead = method === "GET" || POSTED_READS.includes(operationId)
         return {
             operationId,
             method,
             url: this.#base + targetOf(path, options.path, options.query),
             headers,
             body: options.body === undefined ? undefined : JSON.stringify(options.body),
-            repeatable: method === "GET" || takesKey || (REPEATABLE.includes(operationId) && !headers.has("if-match")),
+            isRead,
+            repeatable: isRead || takesKey || (REPEATABLE.includes(operationId) && !headers.has("if-match")),
             deadline: performance.now() + this.#timeoutMs,
             patienceMs: PATIENCE_MS + waitSeconds * 1000,
             signal: options.signal,

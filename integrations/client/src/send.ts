@@ -20,6 +20,8 @@ export interface Request {
     url: string
     headers: Headers
     body?: string
+    /** It changes nothing, so its outcome is never in doubt. */
+    isRead: boolean
     /** Executing it twice does no harm. */
     repeatable: boolean
     /** When to give up, by performance.now(). */
@@ -151,7 +153,7 @@ export async function send(request: Request): Promise<Answer> {
         if (result.outcome === "refused") {
             throw result.error
         }
-        if (result.outcome === "unknown" && request.method !== "GET") {
+        if (result.outcome === "unknown" && !request.isRead) {
             mayBeExecuted = true
             headers.delete("holdfast-first-try") // only the cluster knows whether the order exists
         }

@@ -425,6 +425,24 @@ static void answer_buyer(struct answer *a)
                     a->response, a->arena);
 }
 
+static void answer_skus(struct answer *a)
+{
+    const Holdfast__GetSkus *get = a->request->get_skus;
+    if (get->n_ids > LOOKUP_SKUS_MAX) {
+        refuse(a, HOLDFAST__STATUS__STATUS_MALFORMED, "ids: at most 100");
+        return;
+    }
+    void **items = arena_alloc(a->arena, LOOKUP_SKUS_MAX * sizeof items[0]);
+    size_t count = 0;
+    for (size_t i = 0; i < get->n_ids; i++) {
+        struct sku_view sku;
+        if (engine_get_sku(a->engine, str_from(get->ids[i]), &sku)) {
+            items[count++] = record_message(&record_sku, &sku, a->arena);
+        }
+    }
+    views_put_list(a->response, HOLDFAST__RESPONSE__BODY_SKUS, items, count, a->arena);
+}
+
 /* Returns false when the request is none of ours. */
 static bool answer(struct answer *a)
 {
@@ -441,6 +459,9 @@ static bool answer(struct answer *a)
         }
     }
     switch ((int)a->request->body_case) {
+    case HOLDFAST__REQUEST__BODY_GET_SKUS:
+        answer_skus(a);
+        return true;
     case HOLDFAST__REQUEST__BODY_GET_PLACED:
         answer_placed(a);
         return true;

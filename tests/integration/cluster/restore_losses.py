@@ -136,6 +136,8 @@ class Losses(unittest.TestCase):
         for answer in (stage.place("S", "impatient", "impatient"), stage.pay(unpaid, "impatient", 250)):
             self.assertEqual((answer.status, answer.code), (503, "ON_HOLD"), answer.body)
             self.assertIn("retry-after", {name.lower() for name in answer.headers})
+        self.assertEqual(stage.expect(200, "POST", "/v1/stock/lookups", {"skus": ["A"]}, who="backend").json["items"],
+                         [stage.expect(200, "GET", "/v1/skus/A", who="backend").json])
         self.cluster.ctl("order", "place", "S", "--user", "staff", "--line", "A", status=REFUSED, says="not resumed")
         self.cluster.ctl("lease", "acquire", "job", "--owner", "me", "--ttl", "1m", status=REFUSED, says="not resumed")
         self.assertIn("on hold", self.cluster.ctl("status", status=FAILURE).stdout)
@@ -880,6 +882,25 @@ class Losses(unittest.TestCase):
         self.assertEqual(answer.json["counted"], units)
         self.reported.append(answer.json.get("held_back"))
         return None
+
+    def count_in_batch(self, sku, units, unshipped, key):
+        """Unknown SKUs come first, so that the count has to wait for its turn to read the ledger."""
+        counts = [{"key": f"none-{number}", "sku": f"none-{number}", "counted": 1} for number in range(40)]
+        counts.append({"key": key, "sku": sku, "counted": units})
+        if unshipped is not None:  # A retry has the same `sold`.
+            sold = self.sold.setdefault(key, self.cluster.ctl_json("sku", "get", sku)["sold"])
+            counts[-1].update(unshipped=unshipped, sold=sold)
+        *unknown, result = self.cluster.stage.expect(200, "POST", "/v1/stock/counts", {"counts": counts}, who="admin",
+                                                     listener="admin").json["results"]
+        self.assertEqual({other["status"] for other in unknown}, {404})
+        return result.get("problem", {}).get("code")
+
+    def test_a_batch_of_counts_keeps_the_units_of_lost_orders_off_sale(self):
+        self.sold = {}
+        self.check_counts(self.count_in_batch)
+        self.assertEqual(self.count_in_batch("B", 5, 2, "held"), "ARCHIVE_AWAY")  # Only held-back units are unshipped.
+        self.cluster.stage.expect(503, "POST", "/v1/skus/B/count", {"counted": 5, "unshipped": 2, "sold": 0}, who="admin",
+                                  listener="admin", key="held")
 
     def test_sku_count_keeps_the_units_of_lost_orders_off_sale(self):
         self.check_counts(self.count_by_tool)

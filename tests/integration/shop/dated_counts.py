@@ -81,7 +81,8 @@ def test_sold_is_exact(shelf):
     shelf.count(422, key="exact", counted=7, unshipped=1, sold=4)
     assert shelf.count(400, counted=7, unshipped=4, sold=3)["field"] == "unshipped"
     assert shelf.count(400, counted=7, sold=-1)["field"] == "/sold"
-    shelf.count(400, counted=10 ** 12, unshipped=0, sold=10 ** 12)
+    for date in ({"sold": 10 ** 12}, {"etag": shelf.etag()}):
+        assert shelf.count(409, counted=10 ** 12, unshipped=0, **date)["code"] == "INSUFFICIENT_STOCK"
     assert "If 3 units are lost" in shelf.count(409, counted=4, unshipped=1, sold=3)["detail"]
     assert shelf.count(counted=9, sold=3)["change"] == 0
 
@@ -142,6 +143,31 @@ def test_retry_after_a_refund(shelf):
     shelf.refund(order)
     assert shelf.count(**count) == first
     assert shelf.received() == 8
+
+
+def test_retry_with_more_unshipped_than_are_still_sold(shelf):
+    count = {"etag": shelf.etag(), "key": "unshipped", "counted": 10, "unshipped": 2}
+    order = shelf.sell(2)
+    first = shelf.count(**count)
+    shelf.refund(order)
+    assert shelf.count(**count) == first
+    shelf.count(400, **{**count, "key": "unshipped-again"})
+
+
+def test_another_count_under_the_same_key(shelf):
+    count = {"etag": shelf.etag(), "key": "reused", "unshipped": 0}
+    assert shelf.count(**count, counted=10)["change"] == 0
+    for units in (4, 12):
+        shelf.count(422, **count, counted=units)
+
+
+def test_key_of_a_refused_count(shelf):
+    count = {"etag": shelf.etag(), "key": "refused", "unshipped": 0}
+    assert shelf.stage.place(shelf.sku, "bob", next(KEYS), shelf.sku, 5).status == 201
+    first = shelf.count(409, **count, counted=2)
+    shelf.sell(1)
+    assert shelf.count(409, **count, counted=2) == first
+    shelf.count(422, **count, counted=8)
 
 
 def test_etags_of_earlier_releases(shelf):

@@ -18,6 +18,9 @@ test('stock-ledger', find_program('python3'), args: [files('stock_ledger.py'), m
 test('dated-counts', find_program('python3'), args: [files('dated_counts.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
 
+test('stock-batches', find_program('python3'), args: [files('stock_batches.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 180)
+
 # One sale from draft to reopening.
 test('sales', find_program('python3'), args: [files('sales.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

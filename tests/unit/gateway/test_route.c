@@ -117,12 +117,13 @@ static void test_preconditions(void **state)
 /* Two roles see little. All that they may do, besides what needs no key. */
 static const struct {
     enum role role;
-    const char *routes[10];
+    const char *routes[12];
 } narrow[] = {
     {ROLE_WAREHOUSE,
-     {"GET /v1/skus", "GET /v1/skus/{sku}", "GET /v1/skus/{sku}/changes",
+     {"GET /v1/skus", "GET /v1/skus/{sku}", "POST /v1/stock/lookups", "GET /v1/skus/{sku}/changes",
       "GET /v1/skus/{sku}/missing", "PUT /v1/skus/{sku}", "POST /v1/skus/{sku}/adjustments",
-      "POST /v1/skus/{sku}/count", "POST /v1/skus/{sku}/write-off", "GET /v1/caller"}},
+      "POST /v1/skus/{sku}/count", "POST /v1/stock/counts", "POST /v1/skus/{sku}/write-off",
+      "GET /v1/caller"}},
     {ROLE_OPERATOR,
      {"GET /v1/sinks", "GET /v1/caller", "GET /v1/cluster", "PUT /v1/cluster/leader"}},
 };

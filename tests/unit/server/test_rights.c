@@ -95,6 +95,7 @@ static const struct row requests[] = {
     {"nagomwsfvs", BODY(NODE_STATUS)},
     {"nagomwsfvs", BODY(SUBMIT)}, /* its commands are judged one by one */
     {"nag.mw..vs", BODY(GET_SKU)},
+    {"nag.mw..vs", BODY(GET_SKUS)},
     {"nag.mw..vs", BODY(LIST_SKUS)},
     {"nag.mw..vs", BODY(LIST_STOCK_CHANGES)},
     {"nag.mwsfvs", BODY(LIST_MISSING)},

@@ -782,6 +782,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/stock/lookups": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Get the stock of many SKUs
+         * @description Reads up to 100 SKUs at one log index, such as those of a cart. An unknown SKU does not affect the others. A kit shows
+         *     how many units can be assembled, so items that share a part show the same units.
+         *
+         *     This is a read: it needs no idempotency key, counts as one read for rate limits (docs/reference/limits.md), and works while
+         *     the cluster is on hold. It can return 501 `UNSUPPORTED` as long as any node runs release 0.5.0 or older.
+         */
+        post: operations["lookUpStock"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/skus/{sku}/changes": {
         parameters: {
             query?: never;
@@ -1117,11 +1141,42 @@ export interface paths {
          *     Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
          *     replace the `Idempotency-Key`: a retry with the same key returns the original response.
          *
+         *     Prefer `sold`: if only the ETag dates a count, its retry can get
+         *     `IDEMPOTENCY_KEY_REUSED` with another ETag, or at a gateway of release 0.5.0 or older. Without PostgreSQL, that can also
+         *     happen after the SKU has changed again, and a lower count under the same key can be mistaken for a retry. None of these
+         *     requests changes the stock.
+         *
          *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
-         *     its response has their number in `held_back`. A restored cluster responds to a count without `unshipped` with 503
-         *     `ARCHIVE_AWAY` while PostgreSQL cannot be read.
+         *     its response has their number in `held_back`. A restored cluster responds with 503 `ARCHIVE_AWAY` while PostgreSQL cannot
+         *     be read, if the count has no `unshipped` or if that exceeds its `sold`.
          */
         post: operations["countStock"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/stock/counts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Report many stock counts
+         * @description Applies up to 1,000 stock counts (docs/reference/routes.md). A count with `unshipped` must have `sold`, which you
+         *     look up before counting (docs/guides/warehouse.md). There is no `If-Match` for the
+         *     items, so a count overwrites any change of `received` since the lookup.
+         *
+         *     A refused count does not affect the others. If the body itself is invalid, the response is 400 and nothing changes.
+         *     If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same keys.
+         *     Data format 1 has no counts, so each item gets 501 `UNSUPPORTED` there.
+         */
+        post: operations["countStocks"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1731,6 +1786,71 @@ export interface components {
                 quantity: number;
             }[];
         };
+        StockLookupPost: {
+            /** @description the SKUs to read */
+            skus: components["schemas"]["Id"][];
+        };
+        StockLookup: {
+            /** @description one item for each requested SKU, in the sequence of the request */
+            items: {
+                /** @description the SKU */
+                id: components["schemas"]["Id"];
+                /** @description the name that buyers see */
+                title?: string;
+                /**
+                 * Format: int64
+                 * @description the version of the SKU's definition
+                 */
+                version?: number;
+                /**
+                 * Format: int64
+                 * @description units that can be ordered; negative if the SKU is oversold
+                 */
+                available?: number;
+                /**
+                 * Format: int64
+                 * @description units in unpaid orders
+                 */
+                reserved?: number;
+                /**
+                 * Format: int64
+                 * @description units in paid orders
+                 */
+                sold?: number;
+                /**
+                 * Format: int64
+                 * @description the total stock, including reserved and sold units
+                 */
+                received?: number;
+                /**
+                 * Format: int64
+                 * @description the written-off units that orders still hold: available + reserved + sold = received + missing
+                 */
+                missing?: number;
+                /**
+                 * Format: int64
+                 * @description stock is low at or below this number of available units; absent if not set
+                 */
+                low_units?: number;
+                /**
+                 * Format: int64
+                 * @description the largest allowance that any offer of the SKU has had
+                 */
+                oversell_allowance?: number;
+                /** @description what one unit is made of; the figures are then what the scarcest part allows. Absent without parts */
+                parts?: {
+                    /** @description the SKU */
+                    sku: components["schemas"]["Id"];
+                    /**
+                     * Format: int64
+                     * @description the number of units
+                     */
+                    quantity: number;
+                }[];
+                /** @description `NOT_FOUND` if there is no such SKU; the only other field is then `id` */
+                problem?: components["schemas"]["Problem"];
+            }[];
+        };
         SkuPut: {
             /** @description the name that buyers see; default: empty */
             title?: string;
@@ -1836,6 +1956,55 @@ export interface components {
             sold?: number;
             /** @description why you make this change, as free text */
             reason?: string;
+        };
+        CountsPost: {
+            /** @description at most one count for each SKU */
+            counts: {
+                /** @description the count's idempotency key */
+                key: string;
+                /** @description the SKU */
+                sku: components["schemas"]["Id"];
+                /**
+                 * Format: int64
+                 * @description the units on the shelf
+                 */
+                counted: number;
+                /**
+                 * Format: int64
+                 * @description how many of the counted units are sold; default: all sold units
+                 */
+                unshipped?: number;
+                /**
+                 * Format: int64
+                 * @description the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect the result
+                 */
+                sold?: number;
+                /** @description why you make this change, as free text */
+                reason?: string;
+            }[];
+        };
+        CountsReported: {
+            /** @description one item for each count, in the sequence of the request */
+            results: {
+                /** @description the count's idempotency key */
+                key: string;
+                /** @description the SKU */
+                sku: components["schemas"]["Id"];
+                /**
+                 * Format: int64
+                 * @description the status that the single count would return
+                 */
+                status: number;
+                /**
+                 * Format: int64
+                 * @description the resulting change of the total, if the count was applied
+                 */
+                change?: number;
+                /** @description the error, if the request was refused */
+                problem?: components["schemas"]["Problem"];
+                /** @description true if this is the stored response for a known key */
+                replayed?: boolean;
+            }[];
         };
         Counted: {
             /** @description the SKU */
@@ -7883,6 +8052,38 @@ export interface operations {
             default: components["responses"]["Problem"];
         };
     };
+    lookUpStock: {
+        parameters: {
+            query?: {
+                /** @description default: at least what this gateway has returned before, or else 503; local: the same if possible, otherwise stale data; strong: linearizable, from the leader */
+                consistency?: components["parameters"]["consistency"];
+                /** @description wait until the node has applied this log index; use it to read a write made through another gateway */
+                min_index?: components["parameters"]["min_index"];
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["StockLookupPost"];
+            };
+        };
+        responses: {
+            /** @description success */
+            200: {
+                headers: {
+                    "X-Request-Id": components["headers"]["X-Request-Id"];
+                    "Holdfast-Log-Index": components["headers"]["Holdfast-Log-Index"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["StockLookup"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
     listStockChanges: {
         parameters: {
             query?: {
@@ -8470,6 +8671,33 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Counted"];
+                };
+            };
+            default: components["responses"]["Problem"];
+        };
+    };
+    countStocks: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["CountsPost"];
+            };
+        };
+        responses: {
+            /** @description the outcome of each count */
+            200: {
+                headers: {
+                    "X-Request-Id": components["headers"]["X-Request-Id"];
+                    "Holdfast-Log-Index": components["headers"]["Holdfast-Log-Index"];
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["CountsReported"];
                 };
             };
             default: components["responses"]["Problem"];

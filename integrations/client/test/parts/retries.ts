@@ -129,6 +129,21 @@ export function retries(cluster: Cluster): void {
         await assert.rejects(holdfast.call("getTime"), { name: "HoldfastError", status: 503 })
     })
 
+    test("a lookup is a read", async t => {
+        const { holdfast } = await through(t, loseAnswer, refuse(503, "NO_LEADER", LONG))
+        await assert.rejects(holdfast.call("lookUpStock", { body: { skus: ["none"] } }), { name: "HoldfastError", status: 503 })
+    })
+
+    test("a batch of counts is applied once after a lost answer", async t => {
+        await cluster.sale("counted", 5)
+        const { holdfast } = await through(t, loseAnswer)
+        const counts = [{ key: "count", sku: "counted", counted: 3, unshipped: 0, sold: 0 }]
+        const { results } = await holdfast.call("countStocks", { body: { counts } })
+        assert.deepEqual(results, [{ key: "count", sku: "counted", status: 201, change: -2, replayed: true }])
+        const { items } = await holdfast.call("lookUpStock", { body: { skus: ["counted", "none"] } })
+        assert.deepEqual(items.map(item => item.problem?.code ?? item.available), [3, "NOT_FOUND"])
+    })
+
     test("a redirect is not followed", async t => {
         const { holdfast, seen } = await through(t, (_, to) => to.writeHead(307, { location: "/elsewhere" }).end())
         await assert.rejects(holdfast.call("pauseSale", { path: { sale: "none" } }), /redirect/)
