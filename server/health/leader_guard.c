@@ -75,7 +75,8 @@ static void survey_cb(void *ctx, uint64_t id, const Holdfast__NodeStatusResult *
 /* Returns whether a transfer has begun. */
 static bool try_candidate(struct leader_guard *g, const struct candidate *c, uint64_t now_ms)
 {
-    bool writes = persist_driver_configured(g->group->persist) && g->reach.stalled == 0;
+    bool writes =
+        persist_driver_configured(g->group->persist) && !postgres_reach_cannot_write(&g->reach);
     bool for_postgres = postgres_reach_is_cut_off(&g->reach, c->writable_ms, now_ms);
     bool for_cpu = g->slowness.starved.holds && c->has_spare_cpu && (!writes || c->writable_ms > 0);
     if (!(for_postgres || for_cpu) || group_hand_over(g->group, c->id) != REPLICA_OK) {
@@ -83,10 +84,10 @@ static bool try_candidate(struct leader_guard *g, const struct candidate *c, uin
     }
     g->tried_id = c->id;
     if (for_postgres) {
-        g->reach.has_resigned = true;
+        postgres_reach_resign(&g->reach, now_ms);
         log_warn("this node cannot reach PostgreSQL, but node %" PRIu64
-                 " can: handing leadership over",
-                 c->id);
+                 " can: handing leadership over (%s)",
+                 c->id, g->reach.result.error);
     } else {
         log_warn("this node is short of CPU time, but node %" PRIu64
                  " is not: handing leadership over",

@@ -22,6 +22,7 @@ static uint32_t find_stalled(struct postgres_reach *r, const struct group *g, ui
     struct persister_status status;
     if (g->role != REPLICA_LEADER || !g->ready) {
         memset(r->progress, 0, sizeof r->progress);
+        r->followed_ms = now_ms;
         return 0;
     }
     for (size_t i = 0; persist_driver_get_status(g->persist, i, &status); i++) {
@@ -95,6 +96,14 @@ void postgres_reach_request(struct postgres_reach *r, uint64_t now_ms)
     r->requested_until_ms = now_ms + REQUEST_MS;
 }
 
+void postgres_reach_resign(struct postgres_reach *r, uint64_t now_ms)
+{
+    r->has_resigned = true;
+    if (now_ms - r->followed_ms < POSTGRES_REACH_TRIAL_MS) {
+        r->suspect_until_ms = now_ms + POSTGRES_REACH_MEMORY_MS;
+    }
+}
+
 void postgres_reach_close(struct postgres_reach *r)
 {
     write_probe_close(r->probe);
@@ -107,10 +116,15 @@ uint64_t postgres_reach_writable_ms(const struct postgres_reach *r, uint64_t now
 {
     const struct probe_streak *s = &r->writable;
     if (s->first_ended_ms == 0 || s->last_begun_ms < s->first_ended_ms ||
-        now_ms - s->last_begun_ms > RECENT_MS) {
+        now_ms - s->last_begun_ms > RECENT_MS || now_ms < r->suspect_until_ms) {
         return 0;
     }
     return s->last_begun_ms - s->first_ended_ms;
+}
+
+bool postgres_reach_cannot_write(const struct postgres_reach *r)
+{
+    return r->stalled != 0 && r->has_result && !r->result.is_writable;
 }
 
 bool postgres_reach_is_in_doubt(const struct postgres_reach *r)

@@ -12,6 +12,9 @@
 
 #include "storage/postgres/connection/write_probe.h"
 
+#define POSTGRES_REACH_TRIAL_MS  60000 /* see postgres_reach_resign */
+#define POSTGRES_REACH_MEMORY_MS 600000
+
 struct group;
 
 /* Consecutive probes with the same result. */
@@ -27,8 +30,9 @@ struct postgres_reach {
     } progress[SERVERS_MAX];
     uint32_t stalled; /* a bit for each server whose persister makes no progress */
     uint64_t requested_until_ms;
-    bool
-        has_resigned; /* the caller sets it when it hands leadership over; a probe that connects clears it */
+    uint64_t followed_ms;      /* when it last did not lead */
+    bool has_resigned;         /* until a probe connects */
+    uint64_t suspect_until_ms; /* see postgres_reach_resign */
 
     struct write_probe *probe;
     uint64_t begun_ms; /* of the latest probe */
@@ -40,10 +44,15 @@ struct postgres_reach {
 void postgres_reach_tick(struct postgres_reach *r, const struct group *g, uint64_t now_ms);
 /* The leader wants this node to probe for the next few seconds. */
 void postgres_reach_request(struct postgres_reach *r, uint64_t now_ms);
+/* This leader hands over because it is cut off. If it has led for less than POSTGRES_REACH_TRIAL_MS, it does not offer to
+ * take over for POSTGRES_REACH_MEMORY_MS: a pool of connections can be large enough for a follower but not for a leader. */
+void postgres_reach_resign(struct postgres_reach *r, uint64_t now_ms);
 void postgres_reach_close(struct postgres_reach *r);
 
-/* For how long all probes have succeeded; 0 if the last one failed or is not recent. */
+/* For how long all probes have succeeded; 0 if the last one failed or is not recent, or if this node is suspect. */
 uint64_t postgres_reach_writable_ms(const struct postgres_reach *r, uint64_t now_ms);
+/* Whether a persister has stalled, and the last probe has failed too. A slow database is not enough. */
+bool postgres_reach_cannot_write(const struct postgres_reach *r);
 /* Whether a persister has stalled, and no probe shows that its server is reachable. */
 bool postgres_reach_is_in_doubt(const struct postgres_reach *r);
 /* Whether this leader has failed to connect during the same seconds in which a peer could write. That tells its own

@@ -11,6 +11,8 @@
 /* Each address has CONNECT_TIMEOUT_MS. This limit also covers name resolution and the query. */
 #define TIMEOUT_MS 20000
 
+#define INSUFFICIENT_PRIVILEGE "42501"
+
 /* A migration locks these tables in another order. The probe gives up before PostgreSQL would detect a deadlock. */
 static const char probe_sql[] =
     "SET LOCAL statement_timeout = 2000; SET LOCAL lock_timeout = 200;"
@@ -69,6 +71,12 @@ static bool has_passed(const struct write_probe_config *config, const struct lan
     return owner[0] == '\0' ? config->accepts_unused : strcmp(owner, own) == 0;
 }
 
+/* Other refusals are about the database, so they are the same for every node. */
+static bool is_unreachable(const struct lane *lane)
+{
+    return lane->state != LANE_IDLE || strcmp(lane->sqlstate, INSUFFICIENT_PRIVILEGE) == 0;
+}
+
 bool write_probe_tick(struct write_probe *p, uint64_t now_ms, struct write_probe_result *result)
 {
     size_t count = p->config.servers->count, finished = 0;
@@ -80,8 +88,13 @@ bool write_probe_tick(struct write_probe *p, uint64_t now_ms, struct write_probe
     }
     *result = (struct write_probe_result){.is_writable = true};
     for (size_t i = 0; i < count; i++) {
-        result->unreachable |= p->has_connected[i] ? 0 : 1u << i;
-        result->is_writable = result->is_writable && has_passed(&p->config, &p->lanes[i]);
+        const struct lane *lane = &p->lanes[i];
+        if (is_unreachable(lane) && result->unreachable == 0) {
+            snprintf(result->error, sizeof result->error, "%s",
+                     lane->error[0] != '\0' ? lane->error : "no response");
+        }
+        result->unreachable |= is_unreachable(lane) ? 1u << i : 0;
+        result->is_writable = result->is_writable && has_passed(&p->config, lane);
     }
     return true;
 }

@@ -18,7 +18,8 @@ struct write_probe_config {
 };
 
 struct write_probe_result {
-    uint32_t unreachable; /* a bit for each server that did not accept a connection for writing */
+    uint32_t unreachable; /* a bit for each server that did not respond or admit this node */
+    char error[256];      /* why the first of them is unreachable */
     bool is_writable;     /* every server passed every check */
 };
 

@@ -16,11 +16,12 @@ from clients.metrics import metric
 from cluster import Cluster, Load
 from clusters.persisting import persister, wait_persisted
 from private_pg import PrivatePostgres
-from processes import wait
+from processes import wait, wait_until
 
 BUILD = harness.build()
 HANDS_OVER = "handing leadership over"
 ATTEMPTS = 10  # A node probes once a second at most, and a leader decides within six probes.
+CIRCLE_S = 40  # Enough for four hand-overs.
 
 
 class Routes:
@@ -44,6 +45,11 @@ class Routes:
     def cut(self, node):
         self.point(node, "nowhere")
         self.disconnect(node)
+
+    def stall_writes(self):
+        """Each write lasts until its statement timeout. Probes still succeed."""
+        self.server.sql("CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(600); END';"
+                        "CREATE TRIGGER stall AFTER INSERT ON holdfast.outbox EXECUTE FUNCTION stall()", self.url)
 
     @contextlib.contextmanager
     def replaced(self, node):
@@ -77,7 +83,7 @@ def signal_all(pids, number):
 @contextlib.contextmanager
 def shop():
     """Yields the cluster, its routes, the leader and both followers. A busy machine causes no election."""
-    with PrivatePostgres() as server:
+    with PrivatePostgres("client_connection_check_interval=500") as server:
         cluster = Cluster(BUILD, node_options=["--shards", "1", "--election-timeout", "3s"])
         routes = Routes(server, cluster)
         with cluster:
@@ -123,6 +129,31 @@ def test_the_leader_gets_no_response():
             cluster.ctl("order", "place", "S", "--user", "u", "--line", "A=1")
             wait_for_hand_over(cluster, leader, writer, "cannot reach PostgreSQL")
             wait_persisted(cluster)
+
+
+def test_only_the_leader_lacks_permissions():
+    with shop() as (cluster, routes, leader, other, writer):
+        routes.cut(other)
+        routes.server.sql(f"ALTER ROLE node{leader.id} NOSUPERUSER")
+        cluster.ctl("order", "place", "S", "--user", "u", "--line", "A=1")
+        wait_for_hand_over(cluster, leader, writer, "cannot reach PostgreSQL")
+        assert leader.process.count(f"{HANDS_OVER} (permission denied")
+        wait_persisted(cluster)
+
+
+def test_small_pools_do_not_make_leadership_circle():
+    """Whichever node leads has no connection left for its probe."""
+    with shop() as (cluster, routes, *_):
+        for node in cluster.nodes:
+            routes.server.sql(f"GRANT postgres TO node{node.id}; ALTER ROLE node{node.id} NOSUPERUSER CONNECTION LIMIT 1")
+        routes.stall_writes()
+        cluster.ctl("order", "place", "S", "--user", "u", "--line", "A=1")
+
+        def hand_overs():
+            return sum(node.process.count(HANDS_OVER) for node in cluster.nodes)
+
+        wait("the successor hands over too", lambda: hand_overs() >= 2, 120, every_s=0.5)
+        assert not wait_until(lambda: hand_overs() > len(cluster.nodes), CIRCLE_S, every_s=0.5)
 
 
 def test_an_outage_for_all_causes_no_election():
@@ -177,6 +208,21 @@ def test_the_leader_is_throttled():
                          lambda: f"node {leader.id} is short of CPU time" in str(cluster.ctl_json("status", status=None)))
             load.wait_for(2)
         load.check()
+
+
+def test_the_leader_is_throttled_while_postgres_is_slow():
+    with shop() as (cluster, routes, leader, other, writer):
+        routes.cut(other)
+        routes.stall_writes()
+        cluster.ctl("order", "place", "S", "--user", "u", "--line", "A=1")
+        with throttled(leader):
+            with routes.replaced(writer) as listener:
+                leader.process.wait_for("is paused most of the time")
+                for _ in range(ATTEMPTS):
+                    listener.accept()[0].close()
+                    assert not leader.process.count(HANDS_OVER)
+            # On a busy machine, an election can come before the hand-over.
+            wait("the node with PostgreSQL leads", lambda: writer.process.count("leading term="), 120, every_s=0.2)
 
 
 if __name__ == "__main__":

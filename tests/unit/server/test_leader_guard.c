@@ -91,6 +91,24 @@ static void test_cut_off_only_while_a_peer_could_write(void **state)
     assert_false(postgres_reach_is_cut_off(&r, 10000, 60000));
 }
 
+static bool offers_to_lead(struct postgres_reach *r, uint64_t now_ms)
+{
+    r->writable = (struct probe_streak){.first_ended_ms = now_ms - 5000, .last_begun_ms = now_ms};
+    return postgres_reach_writable_ms(r, now_ms) > 0;
+}
+
+static void test_a_node_that_fails_as_soon_as_it_leads_is_passed_over(void **state)
+{
+    (void)state;
+    struct postgres_reach r = {.followed_ms = 10000};
+    postgres_reach_resign(&r, 100000);
+    assert_true(offers_to_lead(&r, 110000));
+    r.followed_ms = 110000;
+    postgres_reach_resign(&r, 120000);
+    assert_false(offers_to_lead(&r, 130000));
+    assert_true(offers_to_lead(&r, 120000 + POSTGRES_REACH_MEMORY_MS));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +116,7 @@ int main(void)
         cmocka_unit_test_setup(test_a_quota_is_noticed_and_remembered, begin),
         cmocka_unit_test_setup(test_a_slow_disk, begin),
         cmocka_unit_test(test_cut_off_only_while_a_peer_could_write),
+        cmocka_unit_test(test_a_node_that_fails_as_soon_as_it_leads_is_passed_over),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
