@@ -47,6 +47,8 @@ bool engine_knows_key(const struct engine *e, struct str scope, struct str key);
 size_t engine_list_skus(const struct engine *e, uint64_t *cursor, struct sku_view *out, size_t max);
 size_t engine_list_sales(const struct engine *e, uint64_t *cursor, struct sale_view *out,
                          size_t max);
+size_t engine_list_unclosed_sales(const struct engine *e, uint64_t *cursor, struct sale_view *out,
+                                  size_t max);
 size_t engine_list_orders(const struct engine *e, struct str sale, struct str user,
                           uint64_t *cursor, struct order_view *out, size_t max);
 size_t engine_list_eligibilities(const struct engine *e, struct str sale, uint64_t *cursor,

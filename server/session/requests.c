@@ -20,7 +20,8 @@
 #include "server/start/founding.h"
 #include "server/start/start.h"
 
-#define SCAN_RECORDS_MAX 10000 /* a leader scans no more than these: some 10 ms */
+#define SCAN_RECORDS_MAX      10000 /* a leader scans no more than these: some 10 ms */
+#define SCAN_RECORDS_PER_SALE 10    /* with all its offers, a sale takes as long as these */
 
 static void answer_status(struct session *s, const Holdfast__Request *request, struct arena *arena)
 {
@@ -130,7 +131,9 @@ static bool leads_too_much_to_scan(struct node *n)
         return false;
     }
     engine_get_stats(g->engine, &s);
-    if (s.orders + s.users + s.eligibilities + s.idempotency_keys < SCAN_RECORDS_MAX) {
+    uint64_t records = s.orders + s.users + s.eligibilities + s.idempotency_keys + s.skus +
+                       s.sales * SCAN_RECORDS_PER_SALE;
+    if (records < SCAN_RECORDS_MAX) {
         return false;
     }
     if (group_hand_over(g, 0) == REPLICA_OK) {

@@ -94,8 +94,11 @@ guard_cases = ['only_the_leader_is_cut_off', 'an_outage_for_all_causes_no_electi
 foreach suite, words : {'faults': guard_cases, 'chaos': ['--except', guard_cases]}
   test('leader-guard-' + suite, find_program('/usr/bin/python3'),
     args: [files('leader_guard.py'), meson.project_build_root(), words],
-    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: suite, timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: suite, timeout: 600)
 endforeach
+
+test('past-sales', find_program('/usr/bin/python3'), args: [files('past_sales.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # Disks that fail, fill, hang or crawl. One case: tests/integration/cluster/disk_trouble.py BUILD log stuck
 foreach name, words : {

@@ -17,6 +17,7 @@ static void add_problem(void *problems, const char *problem)
 static json_t *read_draws_due(struct ctl *ctl, uint64_t leader)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
+    list.skip_closed = true;
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, leader},
                               .quiet = true};
     json_t *lines = json_array();

@@ -182,6 +182,7 @@ static void follow(struct top_sampler *s, const Holdfast__Sale *sale)
 static void search_sales(struct top_sampler *s, uint64_t target)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
+    list.skip_closed = true;
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, target},
                               .quiet = true};
     s->running = 0;
