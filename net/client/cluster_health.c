@@ -10,6 +10,7 @@
 
 #define LAG_MAX_MS 30000 /* PostgreSQL that is further behind needs somebody */
 #define SILENT_MS  2000  /* a write to the log that takes longer has stalled */
+#define RETRY_MS   5000 /* events that wait longer after an error show that a retry has not helped */
 #define LEADER     2u
 
 /* Holdfast__LimitUse.level */
@@ -338,6 +339,11 @@ void cluster_warn(const struct cluster_view *v, cluster_problem_cb tell, void *c
         tell(ctx, text);
     }
     struct judgement j = {tell, ctx, 0};
+    const Holdfast__PersistStatusResult *p = v->persist;
+    /* If only the writes fail, the leader is connected during each retry. */
+    if (p != NULL && p->connected && p->error[0] != '\0' && p->lag_ms >= RETRY_MS) {
+        add(&j, "the last attempt to write to PostgreSQL failed: %s", p->error);
+    }
     for (size_t i = 0; i < v->count; i++) {
         if (v->members[i].status != NULL && v->members[i].role != MEMBER_SPARE) {
             warn_node(&j, v, v->members[i].status);

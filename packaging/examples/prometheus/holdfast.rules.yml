@@ -152,8 +152,8 @@ groups:
     interval: 5s
     rules:
       - alert: HoldfastPostgresAway
-        # Only the leader writes.
-        expr: holdfast_persist_connected == 0 and on (instance) holdfast_is_leader == 1
+        # Only the leader writes. If only its writes fail, it is connected during each retry.
+        expr: (holdfast_persist_connected == 0 or (increase(holdfast_persist_errors_total[2m]) > 0 and increase(holdfast_persist_events_total[1m]) == 0 and on (instance) holdfast_persist_lag_seconds > 30)) and on (instance) holdfast_is_leader == 1
         for: 1m
         labels: {severity: page}
         annotations:

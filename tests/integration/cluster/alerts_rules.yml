@@ -174,6 +174,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations: {summary: "The oldest event not yet written to PostgreSQL is 40 s old"}
+  - name: PostgreSQL accepts connections, but no writes
+    interval: 5s
+    input_series:
+      - {series: 'holdfast_is_leader{instance="a"}', values: '1x80'}
+      - {series: 'holdfast_persist_connected{instance="a"}', values: '1x40 0x3 1x3 0x3 1x30'}
+      # One connection is lost while there is nothing to write. Later, every write fails.
+      - {series: 'holdfast_persist_errors_total{instance="a"}', values: '0 1x35 2+1x44'}
+      - {series: 'holdfast_persist_lag_seconds{instance="a"}', values: '0x36 5+5x44'}
+      - {series: 'holdfast_persist_events_total{instance="a"}', values: '7x66 9x14'}
+    alert_rule_test:
+      - {eval_time: 100s, alertname: HoldfastPostgresAway, exp_alerts: []}
+      - eval_time: 5m
+        alertname: HoldfastPostgresAway
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations: {summary: "The leader cannot write to PostgreSQL: events wait in memory"}
+      - {eval_time: 6m, alertname: HoldfastPostgresAway, exp_alerts: []}
   - name: single processes lose PostgreSQL or their log
     interval: 5s
     input_series:

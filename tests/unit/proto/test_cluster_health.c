@@ -331,6 +331,19 @@ static void faults_around_a_node_are_warnings(void **state)
     assert_non_null(strstr(told, "the log output of node 3 is blocked"));
 }
 
+static void writes_fail_although_connected(void **state)
+{
+    (void)state;
+    begin();
+    persist.error = (char[]){"lock timeout"};
+    check("healthy", "");
+    cluster_warn(&view, tell, NULL);
+    assert_string_equal(told, "");
+    persist.lag_ms = 6000;
+    cluster_warn(&view, tell, NULL);
+    assert_string_equal(told, "the last attempt to write to PostgreSQL failed: lock timeout;");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +361,7 @@ int main(void)
         cmocka_unit_test(whether_orders_are_taken),
         cmocka_unit_test(a_limit_goes_up),
         cmocka_unit_test(faults_around_a_node_are_warnings),
+        cmocka_unit_test(writes_fail_although_connected),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
