@@ -49,6 +49,8 @@ def main():
             said = cluster.ctl("webhook", "add", name, ORIGIN + path, *database).stderr
             assert ("the checkout service" in said) == warns, (name, path, said)
             expect(is_service)
+            said = cluster.ctl("eligibility", "grant", "S", "ann@mail.example").stderr
+            assert ("not mail addresses" in said) == (name == "checkout"), (name, path, said)
             cluster.ctl("webhook", "remove", name, "--yes", *database)
 
         cluster.ctl("webhook", "add", "checkout", ORIGIN + "/events/holdfast", *database)

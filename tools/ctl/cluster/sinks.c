@@ -37,12 +37,25 @@ enum refunder sinks_find_refunder(struct ctl *ctl)
     return refunder;
 }
 
+/* Behind a proxy, the service's webhook can have any path, but it keeps its name. */
+static bool has_webhook_named_checkout(struct ctl *ctl)
+{
+    Holdfast__Response *response = read_sinks(ctl, ctl->timeout_ms);
+    bool found = false;
+    for (size_t i = 0; response != NULL && i < response->sinks->n_items && !found; i++) {
+        const Holdfast__Sink *s = response->sinks->items[i];
+        found = strcmp(s->kind, "webhook") == 0 && strcmp(s->name, SINK_CHECKOUT_NAME) == 0;
+    }
+    ctl_free(response);
+    return found;
+}
+
 void sinks_warn_if_address(struct ctl *ctl, const char *user)
 {
-    if (strchr(user, '@') != NULL && sinks_find_refunder(ctl) == REFUNDER_CHECKOUT) {
+    if (strchr(user, '@') != NULL && has_webhook_named_checkout(ctl)) {
         ctl_say(
             "warning: this has no effect on buyers who sign in through the checkout service, whose "
-            "user IDs are not mail addresses. Use the members' list on the owner's page instead");
+            "user IDs are not mail addresses. For them, use the members' list on the owner's page");
     }
 }
 

@@ -16,7 +16,7 @@ enum refunder {
 
 enum refunder sinks_find_refunder(struct ctl *ctl);
 
-/* Warns if the user ID is a mail address although buyers sign in through the checkout service. */
+/* Warns if the user ID is a mail address although buyers may sign in through the checkout service. */
 void sinks_warn_if_address(struct ctl *ctl, const char *user);
 
 /* Returns an array with a sentence for each sink that needs attention, or JSON null if the list is unavailable. */
