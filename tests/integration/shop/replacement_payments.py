@@ -46,10 +46,10 @@ def set_extras(order, *extras):
     return order
 
 
-def pay(order, *extras, goods=1000, status=200):
+def pay(order, *extras, goods=1000, status=200, version=1):
     """Also checks that a retry has the same result."""
     body = {"payment_id": next(NAMES), "amount": goods + sum(extra["amount"] for extra in extras), "currency": "EUR",
-            "extras": extras, "order_version": 1}
+            "extras": extras, "order_version": version}
     http("POST", f"/v1/orders/{order}/pay", body, status=status)
     return http("POST", f"/v1/orders/{order}/pay", body, status=status)
 
@@ -84,6 +84,13 @@ def test_discount_does_not_come_back():
     guest = place(VOUCHER)
     hand_over(guest)
     expect_outdated(guest, VOUCHER, DELIVERY)
+
+
+def test_new_discount_needs_the_current_version():
+    """The order is the same as if the shop had removed that discount."""
+    order = replace(set_extras(place(), DELIVERY))
+    expect_outdated(order, VOUCHER, DELIVERY)
+    pay(order, VOUCHER, DELIVERY, version=http("GET", f"/v1/orders/{order}")["version"])
 
 
 def test_change_by_the_shop_still_counts():
