@@ -22,6 +22,7 @@ import failpoints
 import failpoints_build
 import faults
 import leftovers
+import postgres_server
 from clients.web import fetch
 from cluster import Load
 from faults import needs
@@ -362,6 +363,18 @@ def postgres_fault(stand, load, kind, **parameters):
 def postgres(stand, load):
     for kind in ("pg-kill", "pg-freeze", "pg-refuse", "pg-lock"):
         postgres_fault(stand, load, kind)
+    lock_behind_an_open_transaction(stand, load)
+
+
+def lock_behind_an_open_transaction(stand, load):
+    server, reader = stand.postgres.primary, stand.helper("reader")
+    sleeping = "FROM pg_stat_activity WHERE application_name = 'reader' AND wait_event = 'PgSleep'"
+    reader.spawn(postgres_server.command("psql", *server.psql_words("reader"), "-c",
+                                         "BEGIN; LOCK TABLE holdfast.outbox IN ACCESS SHARE MODE; SELECT pg_sleep(600)"))
+    stand.wait("the transaction is open", lambda: server.query(f"SELECT 1 {sleeping}"))
+    postgres_fault(stand, load, "pg-lock")
+    assert server.query(f"SELECT pg_terminate_backend(pid) {sleeping}") == [["t"]]
+    reader.kill()
 
 
 @of("failover", "pg-failover")

@@ -88,8 +88,9 @@ class PgLock(PostgresFault):
         sql = f"BEGIN; LOCK TABLE holdfast.{self.table} IN ACCESS EXCLUSIVE MODE; SELECT pg_sleep(86400)"
         session = self.stand.helper("pg-lock")
         session.spawn(postgres_server.command("psql", *self.server.psql_words(self.NAME), "-c", sql))
-        self.stand.wait("the lock is held", lambda: self.server.query(
-            f"SELECT 1 FROM pg_stat_activity WHERE application_name = '{self.NAME}' AND wait_event = 'PgSleep'"))
+        # A request that waits, for example for the transaction of a paused leader, already blocks all later ones.
+        self.stand.wait("the lock is held or awaited", lambda: self.server.query(
+            f"SELECT 1 FROM pg_stat_activity WHERE application_name = '{self.NAME}' AND wait_event IN ('PgSleep', 'relation')"))
 
     def undo(self):
         self.stand.helper("pg-lock").kill()
