@@ -60,14 +60,15 @@ def buy(is_embedded):
         stage.put_sku("A", 100)
         trust(cluster)
         buyer = Buyer(stack.enter_context(browser()), stage)
-        opens_s = time.monotonic() + WAIT_S
-        put_sale(cluster, "launch", opens_at=at(WAIT_S))
+        put_sale(cluster, "launch", opens_at=at(10 * WAIT_S))
         files = whole_buyer.files_of(stage.expect(200, "GET", "/s/launch").body.decode(), "launch")
         stage.gateway.stop()
         stage.start_gateway("--http2", "--access-log", str(log), "--allow-origin", f"http://127.0.0.1:{SHOP_PORT}",
                             nodes=cluster.endpoints())
         stage.wait_ready()
         gather_crowd(stage)
+        opens_s = time.monotonic() + WAIT_S  # only now, because a slow machine needs long for the crowd
+        stage.expect(200, "PATCH", "/v1/sales/launch", {"opens_at": at(WAIT_S)}, who="admin", listener="admin")
         before = handshakes(stage)
 
         buyer.driver.get(embed(stack, cluster) if is_embedded else
@@ -82,7 +83,8 @@ def buy(is_embedded):
         assert handshakes(stage) == before_opening, "there was a handshake at the opening"
 
         def paths():
-            found = [line["path"] for line in map(json.loads, log.read_text().splitlines()) if "path" in line]
+            lines = map(json.loads, log.read_text().splitlines())
+            found = [line["path"] for line in lines if "path" in line and line["method"] != "PATCH"]
             found = [path for path in found if path not in ("/metrics", "/readyz") and "/crowd" not in path]
             with contextlib.suppress(ValueError):
                 return found[:found.index("/v1/sales/launch/me", found.index(whole_buyer.ORDER)) + 1]
