@@ -53,9 +53,16 @@ static void judge_disk(struct judgement *j, const Holdfast__NodeStatusResult *s)
     }
 }
 
-static void judge_node(struct judgement *j, const struct cluster_member *m, bool leads)
+static void judge_node(struct judgement *j, const struct cluster_member *m,
+                       const Holdfast__NodeStatusResult *leader)
 {
     const Holdfast__NodeStatusResult *s = m->status;
+    if (s == NULL && leader != NULL && leader->two_histories) {
+        add(j,
+            "node %" PRIu64 " does not answer: leave it stopped, as it may have the other history",
+            m->id);
+        return;
+    }
     if (s == NULL) {
         add(j, "node %" PRIu64 " does not answer: start it, or check its address and root key",
             m->id);
@@ -64,7 +71,7 @@ static void judge_node(struct judgement *j, const struct cluster_member *m, bool
     if (!s->ready) {
         add(j, "node %" PRIu64 " is not ready", m->id);
     }
-    if (!leads) { /* the leader's comes first: judge_refusals */
+    if (s != leader) { /* the leader's comes first: judge_refusals */
         judge_disk(j, s);
     }
     if (s->checkpoint_failures > 0) {
@@ -153,7 +160,7 @@ static void judge_refusals(struct judgement *j, const struct cluster_view *v)
 {
     const Holdfast__NodeStatusResult *leader = v->leader;
     bool is_adopted = v->persist != NULL && v->persist->connected;
-    if (leader->on_hold_since_ms != 0) {
+    if (leader->on_hold_since_ms != 0 && !leader->two_histories) {
         add(j,
             "the cluster was restored from a backup and is on hold until its losses are settled: "
             "run %sholdfastctl cluster resume",
@@ -361,7 +368,7 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
     for (size_t i = 0; i < v->count; i++) {
         const struct cluster_member *m = &v->members[i];
         if (m->role != MEMBER_SPARE) {
-            judge_node(&j, m, m->status != NULL && m->status == v->leader);
+            judge_node(&j, m, v->leader);
             missing += m->status != NULL && m->status->ready ? 0 : 1;
         }
     }

@@ -27,6 +27,7 @@ struct two_histories {
     enum persist_history history; /* as of the last tick */
     uint64_t sold_ms;             /* when a leader last advanced the cluster's time, or 0 */
     uint64_t wait_until_ms;       /* for the first comparison */
+    uint64_t marked_ms;           /* when the mark was last proposed */
 
     struct replica_read confirmation;
     uint64_t confirming_term; /* of the confirmation under way, or 0 */
@@ -58,8 +59,13 @@ static bool has_mark(const struct engine *e)
     return engine_get_lease(e, name_mark(e, name), &lease);
 }
 
-static void propose_mark(struct group *g)
+/* A lease would destroy the mark of a restore's hold, which keeps the cluster from selling anyway. */
+static void propose_mark(struct two_histories *h)
 {
+    struct group *g = h->group;
+    if (engine_is_on_hold(g->engine)) {
+        return;
+    }
     char name[ID_SIZE_MAX];
     uint8_t encoded[COMMAND_SIZE_MAX];
     const struct command acquire = {.kind = COMMAND_LEASE_ACQUIRE,
@@ -69,7 +75,19 @@ static void propose_mark(struct group *g)
                                               .ttl_ms = 1}};
     size_t size = command_encode(&acquire, encoded, sizeof encoded);
     CHECK(size > 0);
-    CHECK(submit_queue_add_own(g->queue, encoded, size)); /* the caller has emptied the queue */
+    if (submit_queue_add_own(g->queue, encoded, size)) {
+        h->marked_ms = uv_now(g->loop);
+    }
+}
+
+/* A node of the other history can have entries with the same indexes and term as ours. Raft then sends it only the later ones.
+ * Without a mark among those, it would sell as a leader, because PostgreSQL has its history. */
+static void repeat_mark(struct two_histories *h, uint64_t now_ms)
+{
+    if (h->state == HELD && !hold_is_released(h->group) &&
+        hold_wants_idle_batch(h->group, now_ms - h->marked_ms)) {
+        propose_mark(h);
+    }
 }
 
 /* ---- the states ---- */
@@ -105,7 +123,7 @@ static void begin_hold(struct two_histories *h)
     struct group *g = h->group;
     enter(h, HELD);
     hold_begin(g);
-    propose_mark(g);
+    propose_mark(h);
     log_error("the cluster is on hold: " ADVICE_TWO_HISTORIES);
 }
 
@@ -186,16 +204,19 @@ void two_histories_tick(struct two_histories *h, uint64_t now_ms)
         return;
     }
     update_history(h);
-    /* A lease would destroy the mark of a restore's hold, so that hold must end first. */
-    if (h->state == SELLING && h->history == PERSIST_HISTORY_OTHER &&
-        !engine_is_on_hold(g->engine)) {
+    /* A restore's hold that is about to end cannot take the place of the mark. */
+    bool is_restored = engine_is_on_hold(g->engine);
+    bool is_resuming = is_restored && hold_is_released(g);
+    bool is_unmarked = h->state == OVERRULED || (h->state == HELD && is_restored);
+    if (h->state == SELLING && h->history == PERSIST_HISTORY_OTHER && !is_resuming) {
         enter(h, CONFIRMING);
-    } else if (h->state == OVERRULED && h->history == PERSIST_HISTORY_SAME) {
+    } else if (is_unmarked && h->history == PERSIST_HISTORY_SAME) {
         enter(h, SELLING);
     }
     if (h->state == CONFIRMING) {
         confirm_leadership(h);
     } else if (h->state != SELLING) {
+        repeat_mark(h, uv_now(g->loop));
         record_strays(h, now_ms);
     }
 }

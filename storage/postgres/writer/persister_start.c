@@ -28,6 +28,15 @@ static const char session_sql[] =
     "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 3; SET tcp_keepalives_count = 3;"
     "SET tcp_user_timeout = 15000";
 
+/* A deposed leader gets these errors too, but only briefly. */
+#define SEE_ROLLBACK "If this persists, follow docs/operations/rollback.md"
+
+/* The comment lists the clusters that restores have replaced: tools/ctl/postgres/adopt.c. */
+static const char owner_sql[] =
+    "SELECT replace(cluster_id::text, '-', ''), shards,"
+    " replace(obj_description('holdfast.watermark'::regclass, 'pg_class'), '-', '')"
+    " FROM holdfast.cluster";
+
 /* One statement, so that the term and the events are of the same moment. */
 static const char witness_sql[] =
     "SELECT w.term, w.sequence, x.sequence, x.log_index, (extract(epoch FROM x.created_at) * "
@@ -63,10 +72,7 @@ static void send_step(struct stream *s, enum start_step step, uint64_t now_ms)
         for (int i = 0; i < 16; i++) {
             text_appendf(sql, "%02x", s->cluster_id[i]);
         }
-        text_appendf(sql,
-                     "', %u) ON CONFLICT DO NOTHING;"
-                     "SELECT replace(cluster_id::text, '-', ''), shards FROM holdfast.cluster",
-                     s->shards);
+        text_appendf(sql, "', %u) ON CONFLICT DO NOTHING;%s", s->shards, owner_sql);
         break;
     case START_WITNESS:
         text_appendf(sql, "%s", witness_sql);
@@ -147,7 +153,11 @@ static bool check_cluster(struct stream *s)
         snprintf(mine + 2 * i, sizeof mine - 2 * i, "%02x", s->cluster_id[i]);
     }
     if (strcmp(lane_value(lane, 0, 0), mine) != 0) {
-        stream_fail(s, "the database belongs to another cluster: nothing is written");
+        bool is_replaced = strstr(lane_value(lane, 0, 2), mine) != NULL;
+        stream_fail(s, is_replaced ? "the database belongs to another cluster: nothing is written, "
+                                     "because a restore has replaced this one"
+                                   : "the database belongs to another cluster: nothing is written");
+        s->ahead = is_replaced;
         return false;
     }
     if (number(lane, 0, 1) != s->shards) {
@@ -166,7 +176,7 @@ void stream_fail_ahead(struct stream *s, uint64_t sequence)
     char error[sizeof s->error];
     snprintf(error, sizeof error,
              PERSISTER_AHEAD ": it has event %" PRIu64
-                             ", which this cluster never wrote. " PERSISTER_REFOUNDED,
+                             ", which this cluster never wrote. " SEE_ROLLBACK,
              sequence);
     stream_fail(s, error);
     s->ahead = true;
@@ -273,7 +283,7 @@ static void answered(struct stream *s, uint64_t now_ms)
         char error[sizeof s->error];
         snprintf(error, sizeof error,
                  "fenced: a leader of a later term than %" PRIu64
-                 " has written here. " PERSISTER_REFOUNDED,
+                 " has written here. " SEE_ROLLBACK,
                  s->term);
         s->fenced = true;
         stream_fail(s, error);

@@ -66,8 +66,7 @@ struct window {
 };
 
 /* How the error begins when the database has events that this cluster does not know. */
-#define PERSISTER_AHEAD     "the database is ahead of this cluster"
-#define PERSISTER_REFOUNDED "If the nodes have lost their data, stop them and restore a backup"
+#define PERSISTER_AHEAD "the database is ahead of this cluster"
 
 struct stream {
     /* for good */

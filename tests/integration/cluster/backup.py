@@ -376,12 +376,12 @@ def take_over(build, database):
         new.ctl("order", "cancel", kept[4])
         new.ctl("eligibility", "revoke", "S", "early")
         new.ctl_json("audit", "--postgres-url", database.url)
-        # The old cluster comes back from the dead: it writes nothing.
+        # The old cluster comes back from the dead: it writes nothing, and goes on hold.
         rows = database.sql(ROWS)
         leaderless.start()
         old.wait_ready()
-        place(old, "from-the-dead", "zombie")
         old.wait("the database is refused", lambda: "another cluster" in persister(old).get("error", ""))
+        old.wait("the hold", lambda: old.stage.place("S", "zombie", "from-the-dead").code == "ON_HOLD")
         assert database.sql(ROWS) == rows
         new.ctl_json("audit", "--postgres-url", database.url)
 

@@ -162,11 +162,11 @@ def stock(cluster, changes):
 
 def is_refused(cluster, cause):
     """The log and holdfastctl status name the cause and the cure."""
-    cluster.node(1).process.wait_for(f"{cause}.*restore a backup")
+    cluster.node(1).process.wait_for(f"{cause}.*rollback.md")
 
     def told():
         done = cluster.ctl("status", status=None)
-        return done.returncode == 1 and cause in done.stderr and "restore a backup" in done.stderr
+        return done.returncode == 1 and cause in done.stderr and "holdfastctl recover" in done.stderr
     cluster.wait("status fails", told)
 
 

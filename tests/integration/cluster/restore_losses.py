@@ -200,6 +200,26 @@ class Losses(unittest.TestCase):
     def run_listed(self, losses):
         self.shell("\n".join(row["command"] for row in losses if row.get("command")))
 
+    def test_adopted_with_another_file(self):
+        """The hold lasts until the database fits, so that the manual's remedy still holds the lost units back."""
+        self.cluster.shop("S", "A", units=5)
+        self.save()
+        self.pay(self.order("ann"))
+        self.wait_persisted()
+        old, newer = self.cluster, self.cluster.path("newer")
+        old.ctl("snapshot", "save", newer)
+        self.restore()
+        dump = self.database.dump(self.database.url)
+        old.ctl("persist", "adopt", newer, "--cluster-id", self.cluster.id, "--yes", "--timeout", "2s", *self.postgres)
+        self.cluster.wait("the comparison", lambda: "another history" in self.cluster.ctl("status", status=None).stderr)
+        self.cluster.ctl("cluster", "resume", "--yes", *self.postgres, status=REFUSED, says="another history")
+        self.database.sql("DROP SCHEMA holdfast CASCADE")
+        self.database.load(self.database.url, dump)
+        self.adopt()
+        self.cluster.wait("the end of the hold", lambda: self.cluster.ctl_succeeds("cluster", "resume", "--yes", *self.postgres))
+        self.assertEqual(self.sellable(), 4)
+        self.cluster.ctl("audit", *self.postgres)
+
     def test_accepted_hand_overs_and_exchanges_are_not_judged_again(self):
         cluster = self.cluster
         cluster.shop("S", "A", units=4)

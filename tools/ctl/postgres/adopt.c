@@ -342,6 +342,23 @@ static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
     losses_close(&l);
 }
 
+/* Adds the database's present cluster to a list in a comment, which every version of the schema can carry. Its nodes then go on
+ * hold if they ever start again. They read the list only once the database is another cluster's, so it can be written first. */
+static void mark_replaced(const struct ctl_servers *s)
+{
+    static const char sql[] =
+        "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE holdfast.watermark IS %L', concat_ws(' ',"
+        " coalesce(obj_description('holdfast.watermark'::regclass, 'pg_class'), 'replaced:'),"
+        " (SELECT cluster_id FROM holdfast.cluster))); END $$";
+    for (size_t i = 0; i < s->known.count; i++) {
+        if (!postgres_execute(s->connections[i], sql)) {
+            ctl_say("warning: cannot mark the old cluster as replaced, so its nodes would sell if "
+                    "they started again: %s",
+                    postgres_error(s->connections[i]));
+        }
+    }
+}
+
 /* *records: how many rows each server has set aside. */
 static enum ctl_exit roll_back(struct ctl *ctl, struct ctl_servers *s,
                                const struct snapshot_header *h,
@@ -362,6 +379,9 @@ static enum ctl_exit roll_back(struct ctl *ctl, struct ctl_servers *s,
         VALUES(from, to, sequence, index, text_cstring(&acked)),
         .hint = "holdfastctl snapshot inspect, and another --postgres-url: "
                 "docs/reference/manual-restore.md"};
+    if (!dry) {
+        mark_replaced(s);
+    }
     enum ctl_exit rv = servers_change(ctl, s, &statement, 0, dry, records);
     text_close(&acked);
     return rv;

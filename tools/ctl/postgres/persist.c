@@ -13,6 +13,7 @@
 /* How a node of any release begins the error that tells it (storage/postgres/writer/persister_start.c). */
 #define OTHER_CLUSTER "the database belongs to another cluster"
 #define AHEAD         "the database is ahead of this cluster"
+#define REPLACED      "a restore has replaced this one"
 #define LACKING       "the database lacks events that were acknowledged"
 
 static json_t *list_servers(const Holdfast__PersistStatusResult *s)
@@ -94,9 +95,13 @@ enum ctl_exit persist_status(struct ctl *ctl)
     }
     bool other = strstr(s->error, OTHER_CLUSTER) != NULL, complete = s->n_attention == 0;
     bool ahead = strstr(s->error, AHEAD) != NULL, lacking = strstr(s->error, LACKING) != NULL;
+    bool replaced = strstr(s->error, REPLACED) != NULL;
     bool several = s->n_servers > 1; /* then it was said which one */
     ctl_free(response);
-    if (!well && other) {
+    if (!well && replaced) {
+        ctl_say("a restore has replaced this cluster, so these nodes have outdated data");
+        ctl_hint("docs/operations/rollback.md");
+    } else if (!well && other) {
         ctl_say("the database belongs to another cluster; events wait in memory until this cluster "
                 "adopts it");
         ctl_hint("holdfastctl persist adopt, if this cluster permanently replaces the other one");

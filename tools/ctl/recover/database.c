@@ -52,10 +52,10 @@ static void refuse_owner(const struct recovery *r, const char *server, const cha
                  ", with the file from there");
     }
     ctl_hint(
-        "a backup of cluster %s. Or put that database aside, so that recover builds a new one. "
+        "%sa backup of cluster %s. Or put that database aside, so that recover builds a new one. "
         "You must then write off the units of orders that only the old one has: "
         "ALTER SCHEMA holdfast RENAME TO holdfast_%.8s",
-        owner, owner);
+        is_recovered ? "only if you want to abandon that recovery: " : "", owner, owner);
 }
 
 static bool inspect_server(struct recovery *r, PGconn *c, const char *server)

@@ -144,7 +144,7 @@ static void mention_earlier(const struct recovery *r)
         ctl_say("note: this command does not continue the interrupted recovery from %s",
                 earlier->request);
         ctl_hint("the same backup and options as before, to continue that recovery");
-    } else if (strcmp(r->record.request, earlier->request) == 0) {
+    } else if (strcmp(r->record.request, earlier->request) == 0 && !r->has_two_histories) {
         ctl_say("note: this host has already been recovered with this command, as cluster %s",
                 earlier->cluster_id);
         ctl_hint(

@@ -326,7 +326,7 @@ static enum ctl_exit resume(struct losses *l, bool has_database, const char *clu
     rv = ctl_confirm(
         ctl, cluster,
         "selling will resume, and any manual changes that you have not repeated remain lost");
-    rv = rv == CTL_OK ? end_hold(ctl, false) : rv;
+    rv = rv == CTL_OK ? end_hold(ctl, ctl_given(ctl, "overrule")) : rv;
     if (rv == CTL_OK) {
         ctl_say("the cluster accepts orders again");
     }
@@ -368,10 +368,6 @@ enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows)
 static enum ctl_exit overrule(const struct losses *l, const char *cluster)
 {
     struct ctl *ctl = l->ctl;
-    if (!ctl_given(ctl, "overrule") || l->dry) {
-        ctl_say("the cluster stays on hold: " ADVICE_TWO_HISTORIES);
-        return CTL_REFUSED;
-    }
     enum ctl_exit rv = ctl_confirm(
         ctl, cluster,
         "the cluster will sell again what the other history has sold, and reuse its order IDs");
@@ -396,7 +392,10 @@ enum ctl_exit cluster_resume(struct ctl *ctl)
     }
     const Holdfast__NodeStatusResult *leader = response->node_status;
     init_losses(&l, ctl, leader);
-    if (leader->on_hold_since_ms != 0) {
+    if (leader->history_hold && (!ctl_given(ctl, "overrule") || l.dry)) {
+        ctl_say("the cluster stays on hold: " ADVICE_TWO_HISTORIES);
+        rv = CTL_REFUSED;
+    } else if (leader->on_hold_since_ms != 0) {
         rv = resume(&l, leader->persister_configured, cluster);
     } else if (leader->history_hold) {
         rv = overrule(&l, cluster);
