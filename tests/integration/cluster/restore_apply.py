@@ -22,10 +22,10 @@ class Applied(restore_losses.Losses):
     def journal(self):
         return pathlib.Path(self.cluster.path(f"losses-{self.cluster.id}.journal"))
 
-    def run_apply(self, rows, *options, credential=None, **how):
+    def run_apply(self, rows, *options, credential=None, encoding="utf-8", **how):
         """The environment has no PATH, and the connection is on the command line, from where the steps must get it."""
         path = pathlib.Path(self.cluster.path("losses.json"))
-        path.write_text(rows if isinstance(rows, str) else json.dumps(rows))
+        path.write_text(rows if isinstance(rows, str) else json.dumps(rows), encoding=encoding)
         return subprocess.run(
             [self.cluster.holdfastctl, "cluster", "apply-losses", path, *options, *self.postgres,
              "--endpoints", ",".join(self.cluster.endpoints()),
@@ -97,6 +97,10 @@ class Applied(restore_losses.Losses):
                            ({"arguments": ["sale", "pause", "--help"]}, "not allowed"),
                            ({"arguments": ["sale", "pause", 1]}, "strings"), ("sale pause S", "invalid field")):
             self.refuses([refund, {**sale, "steps": [step]}], "--yes", says=says)
+        self.refuses("", "--yes", says="is empty")
+        self.refuses([{**refund, "amount": 250.0}], "--yes", says="must be an integer")
+        for encoding in "utf-8-sig", "utf-16":
+            self.refuses(losses, encoding=encoding, says=f"will run: order refund {order}")
         self.refuses([refund, refund], "--yes", says="same key")
         with self.journal.open() as journal:
             fcntl.flock(journal, fcntl.LOCK_EX)
@@ -180,6 +184,8 @@ class Applied(restore_losses.Losses):
         self.resume()
         self.cluster.wait("the draw", lambda: ("sale.draw", "applied") in self.results(losses, status=FAILURE))
         self.assertEqual(self.cluster.stage.place("S", "c", "c").code, "SALE_PAUSED")
+        for order in (row["id"] for row in losses if row["release_steps"]):
+            self.assertEqual(self.results(losses, "--release", order, status=FAILURE), [("order.place", "blocked")])
         self.cluster.ctl("sku", "adjust", "A", "+10")
         for _ in range(2):  # the cluster recognizes the write-off even without the journal
             self.apply(losses, "--deferred", shortfall)
@@ -187,6 +193,9 @@ class Applied(restore_losses.Losses):
         self.apply(losses, "--deferred", sale)
         self.assertEqual((self.available(), self.cluster.ctl_json("sale", "get", "S")["phase"]), (9, "open"))
         self.assertIn(("eligibility.grant", "applied"), self.results(losses))  # the paused sale had refused it
+        self.apply(losses, "--deferred", shortfall)  # so that the journal has it again
+        self.release(losses, "b")
+        self.assertEqual(self.available(), 10)
 
 
 class Interrupted(Applied):

@@ -1,8 +1,10 @@
 /* cluster apply-losses: chooses the jobs, previews them, asks, and reports their results. See apply.h. */
 #include "tools/ctl/restore/apply.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "proto/credential.h"
 #include "tools/ctl/core/shell.h"
@@ -94,17 +96,22 @@ static void choose_jobs(struct apply *a)
 {
     const struct ctl_value *release = ctl_value(a->ctl, "release");
     const struct ctl_value *deferred = ctl_value(a->ctl, "deferred");
-    a->jobs = check_calloc(json_array_size(a->rows) + 1, sizeof *a->jobs);
+    a->jobs = check_calloc(json_array_size(a->rows) + deferred->items_count + 1, sizeof *a->jobs);
     for (size_t i = 0; i < json_array_size(a->rows); i++) {
         const json_t *row = json_array_get(a->rows, i);
         bool is_open = strcmp(losses_text(row, "action"), "manual") == 0 ||
                        json_array_size(json_object_get(row, "tasks")) > 0;
         if (is_named(release, losses_text(row, "id")) && has_steps(row, "release_steps")) {
             add_job(a, row, "release_steps", ".release");
-        } else if (is_named(deferred, losses_text(row, "key"))) {
-            add_job(a, row, "deferred_steps", has_steps(row, "steps") ? ".deferred" : "");
         } else if (is_open && !release->given && !deferred->given) {
             add_job(a, row, "steps", "");
+        }
+    }
+    /* These come last, because the write-off of a shortfall can need the released units. */
+    for (size_t i = 0; i < json_array_size(a->rows); i++) {
+        const json_t *row = json_array_get(a->rows, i);
+        if (is_named(deferred, losses_text(row, "key"))) {
+            add_job(a, row, "deferred_steps", has_steps(row, "steps") ? ".deferred" : "");
         }
     }
 }
@@ -114,6 +121,36 @@ static void choose_jobs(struct apply *a)
 static bool is_met(const struct apply *a, const json_t *planned, const char *key)
 {
     return apply_is_done(&a->journal, key) || json_object_get(planned, key) != NULL;
+}
+
+static int64_t count_released(const struct apply_job *job, const char *sku)
+{
+    const json_t *held = json_object_get(json_object_get(job->row, "details"), "held_back");
+    return job->steps == json_object_get(job->row, "release_steps") ? losses_number(held, sku) : 0;
+}
+
+/* Whether this run releases as many units as the row of a shortfall lacks, and then writes them off. */
+static bool covers_shortfall(const struct apply *a, const json_t *row)
+{
+    int64_t units = losses_number(json_object_get(row, "details"), "units");
+    for (size_t i = 0; i < a->count; i++) {
+        units -= count_released(&a->jobs[i], losses_text(row, "id"));
+    }
+    return units <= 0 && is_named(ctl_value(a->ctl, "deferred"), losses_text(row, "key"));
+}
+
+/* Until a SKU's shortfall is written off, a release would add units that were never taken off sale. Returns that row, or NULL. */
+static const json_t *find_shortfall(const struct apply *a, const struct apply_job *job)
+{
+    for (size_t i = 0; ctl_given(a->ctl, "release") && i < json_array_size(a->rows); i++) {
+        const json_t *row = json_array_get(a->rows, i);
+        if (strcmp(losses_text(row, "change"), "stock.shortfall") == 0 &&
+            count_released(job, losses_text(row, "id")) > 0 &&
+            !apply_is_done(&a->journal, losses_text(row, "key")) && !covers_shortfall(a, row)) {
+            return row;
+        }
+    }
+    return NULL;
 }
 
 /* Returns a new string that says why the job must not run, or NULL. planned: the jobs that are assumed to succeed. */
@@ -130,6 +167,15 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
     if (has_steps(job->row, "steps") && job->steps != json_object_get(job->row, "steps") &&
         !is_met(a, planned, losses_text(job->row, "key"))) {
         return json_string("the row itself has not been applied");
+    }
+    const json_t *shortfall = find_shortfall(a, job);
+    if (shortfall != NULL) {
+        return json_sprintf("SKU %s has a shortfall of %" PRId64
+                            ", which must not go on sale: release orders with at least that many "
+                            "units in one command, and add --deferred %s",
+                            losses_text(shortfall, "id"),
+                            losses_number(json_object_get(shortfall, "details"), "units"),
+                            losses_text(shortfall, "key"));
     }
     bool releases_units = json_object_get(json_array_get(job->steps, 0), "undo") != NULL;
     if (releases_units && !a->is_on_hold && !apply_has_begun(&a->journal, job->name)) {
@@ -323,13 +369,20 @@ static enum ctl_exit read_cluster(struct apply *a)
         return rv;
     }
     a->is_on_hold = response->node_status->on_hold_since_ms != 0;
+    bool has_two_histories = response->node_status->two_histories;
     ctl_free(response);
+    if (has_two_histories) {
+        ctl_say("nothing was done: " ADVICE_TWO_HISTORIES);
+        return CTL_REFUSED;
+    }
     for (size_t i = 0; i < json_array_size(a->rows); i++) {
         const char *theirs = losses_text(json_array_get(a->rows, i), "cluster_id");
         if (strcmp(theirs, a->cluster) != 0) {
             ctl_say("the list belongs to cluster %s, but this is cluster %s: nothing was done",
                     theirs, a->cluster);
-            ctl_hint("holdfastctl cluster resume --dry-run -o json prints this cluster's list");
+            ctl_hint(
+                "holdfastctl cluster resume --dry-run -o json prints this cluster's list; save it "
+                "under another name, because it lacks the lost orders of earlier restores");
             return CTL_REFUSED;
         }
     }

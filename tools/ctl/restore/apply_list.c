@@ -8,6 +8,7 @@
 #include "tools/ctl/restore/apply.h"
 
 #define ARGUMENTS_MAX 1024
+#define LIST_SIZE_MAX ((size_t)1 << 30)
 
 const struct ctl_command *apply_find_command(const json_t *step)
 {
@@ -114,6 +115,10 @@ static const char *validate_row(const json_t *row, json_t *keys)
     if (!is_list_of_texts(json_object_get(row, "requires"))) {
         return "requires must be an array of keys";
     }
+    const json_t *amount = json_object_get(row, "amount");
+    if (amount != NULL && !json_is_null(amount) && !json_is_integer(amount)) {
+        return "amount must be an integer in minor units, or null";
+    }
     const char *wrong = validate_steps(json_object_get(row, "steps"));
     wrong = wrong != NULL ? wrong : validate_steps(json_object_get(row, "release_steps"));
     return wrong != NULL ? wrong : validate_steps(json_object_get(row, "deferred_steps"));
@@ -138,20 +143,36 @@ static bool validate_rows(const char *path, const json_t *rows)
     return wrong == NULL;
 }
 
+/* Returns NULL after saying why. */
+static json_t *load_list(const char *path)
+{
+    struct text data = TEXT_INIT, wrong = TEXT_INIT;
+    json_error_t error;
+    json_t *rows = NULL;
+    if (!ctl_read_text(path, LIST_SIZE_MAX, &data, &wrong)) {
+        ctl_say("%s: %s", path, text_cstring(&wrong));
+    } else if (data.len == 0) {
+        ctl_say("%s is empty, so the command that saved it has probably failed", path);
+    } else {
+        rows = json_loadb(data.data, data.len, JSON_REJECT_DUPLICATES, &error);
+        if (rows == NULL) {
+            ctl_say("%s, line %d: invalid JSON: %s", path, error.line, error.text);
+        }
+    }
+    text_close(&data);
+    text_close(&wrong);
+    return rows;
+}
+
 enum ctl_exit apply_read_list(const char *path, json_t **rows)
 {
     struct stat status;
-    json_error_t error;
     if (strcmp(path, "-") == 0 || (stat(path, &status) == 0 && !S_ISREG(status.st_mode))) {
         ctl_say("the list must be a regular file, because its journal is kept beside it");
         return CTL_USAGE;
     }
-    *rows = json_load_file(path, JSON_REJECT_DUPLICATES, &error);
-    if (*rows == NULL && error.line < 0) {
-        ctl_say("%s", error.text);
-    } else if (*rows == NULL) {
-        ctl_say("%s, line %d: %s", path, error.line, error.text);
-    } else if (validate_rows(path, *rows)) {
+    *rows = load_list(path);
+    if (*rows != NULL && validate_rows(path, *rows)) {
         return CTL_OK;
     }
     ctl_hint("during the hold, holdfastctl cluster resume --dry-run -o json prints the list");
