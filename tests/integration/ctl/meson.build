@@ -63,7 +63,7 @@ test('ctl-rollback', find_program('python3'), args: [files('rollback.py'), meson
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
 test('ctl-rollback-cases', find_program('python3'),
   args: [files('rollback.py'), meson.project_build_root(), '--except', rollback_sample],
-  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 600)
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 

@@ -59,6 +59,13 @@ class Host(Holdfastctl):
         with open(self.dir / name, "a", encoding="utf-8") as file:
             print(line, file=file)
 
+    def add_server(self, server, url):
+        self.append("servers", f"{server} {url}")
+        for name in "node.ini", "ctl.ini":
+            self.append(name, f"postgres-servers-file = {self.dir}/servers")
+        options = self.dir / "backup.conf"
+        options.write_text(options.read_text().replace("OPTIONS=", f"OPTIONS=--postgres-servers-file {self.dir}/servers "))
+
     def option(self, name):
         return re.search(rf"^{name} = (.*)", (self.dir / "node.ini").read_text(), re.MULTILINE)[1]
 
@@ -408,11 +415,7 @@ def test_several_servers(shop):
         kept = host.sell(1)
         without_b = host.copy_backup("without-b")
     b = shop.server.database(shop.name + "_b")
-    host.append("servers", f"b {b}")
-    for name in "node.ini", "ctl.ini":
-        host.append(name, f"postgres-servers-file = {host.dir}/servers")
-    options = (host.dir / "backup.conf").read_text()
-    (host.dir / "backup.conf").write_text(options.replace("OPTIONS=", f"OPTIONS=--postgres-servers-file {host.dir}/servers "))
+    host.add_server("b", b)
 
     # The backup has no dump of a server that was added later.
     host.recover(without_b, status=FAILURE, says="try: holdfastctl migrate up")

@@ -4,6 +4,7 @@
 Usage: rollback.py BUILD [TEST...]
 """
 import contextlib
+import json
 import pathlib
 import shutil
 import subprocess
@@ -61,17 +62,26 @@ def wait_for_advice(host):
     wait("the advice to recover", advises)
 
 
-def recover(shop, host, *more, **how):
+def wait_disconnected(shop):
     wait("the end of the old nodes", lambda: not psql(
         shop.url, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database()"
                   " AND application_name = 'holdfast persister'"))
+
+
+def recover(shop, host, *more, **how):
+    wait_disconnected(shop)
     return host.recover(host.dir / "backup", *more, **how)
+
+
+def save_losses(host):
+    text = host.ctl("cluster", "resume", "--dry-run", "-o", "json").stdout
+    pathlib.Path("losses.json").write_text(text)
+    return json.loads(text)
 
 
 def finish(shop, host, *, restored, listed):
     """Follows the summary of recover. Every buyer who paid must be in exactly one of the two places."""
-    pathlib.Path("losses.json").write_text(host.ctl("cluster", "resume", "--dry-run", "-o", "json").stdout)
-    rows = host.ctl_json("cluster", "resume", "--dry-run")
+    rows = save_losses(host)
     host.ctl("cluster", "apply-losses", "losses.json", "--yes")
     host.resume()
     lost = [row["order"]["user_id"] for row in rows if row["kind"] == "order" and row["order"]["status"] == "paid"]
@@ -119,6 +129,8 @@ def test_hold_and_recovery(shop):
         refuses_orders(host)
         host.ctl("cluster", "resume", "--yes", status=REFUSED, says="holdfastctl recover")
         host.ctl("audit", "--wait", "1s", status=FAILURE)
+        assert "restore a backup" not in host.ctl("status", status=FAILURE).stderr
+        check_mark_is_repeated(host)
     with database_away(shop), host.running():
         refuses_orders(host)
     with host.running():  # Its term is now above the database's.
@@ -130,6 +142,18 @@ def test_hold_and_recovery(shop):
     with host.running():
         rows = finish(shop, host, restored=["before"], listed=["ann"])
         check_review(host, next(row["id"] for row in rows if row["kind"] == "order"))
+    host.replace(disk)  # The same snapshot again, whose cluster the recovery has replaced.
+    with host.running():
+        wait_for_advice(host)
+        refuses_orders(host)
+        assert "adopt" not in host.ctl("persist", "status", status=FAILURE, says="rollback.md").stderr
+
+
+def check_mark_is_repeated(host):
+    """A node of the other history can skip the log entry that began the hold, so later entries must store it again."""
+    mark, = host.ctl_json("lease", "list")
+    host.ctl("lease", "release", mark["name"], "--owner", mark["owner"], "--token", mark["token"])
+    wait("a new mark", lambda: host.ctl_json("lease", "list"))
 
 
 def check_review(host, order):
@@ -245,6 +269,164 @@ def test_reused_order_ids(shop):
         assert host.ctl_json("sku", "get", "B")["available"] == left + 2
 
 
+def test_last_units_sold_twice(shop):
+    """A has a restored order, from which the second unit is taken. B has none, so it has a shortfall."""
+    def leave_one_of_each(host):
+        host.ctl("sku", "write-off", "A", UNITS - 2, "--yes")
+        host.ctl("sku", "put", "B")
+        host.ctl("sku", "adjust", "B", "+1")
+        host.ctl("sale", "put", "s", "--offer", "A=100", "--offer", "B=100")
+
+    def buy_both(user):
+        host.ctl("order", "pay", host.ctl_json("order", "place", "s", "--user", user, "--line", "A", "--line", "B")["order_id"])
+
+    host, disk, _ = open_shop(shop, leave_one_of_each)
+    with host.running():
+        buy_both("ann")
+        persist(host)
+    roll_back(host, disk, with_backup=True)
+    with database_away(shop), host.running():
+        buy_both("bob")
+        host.copy_backup("followed")
+    recover(shop, host, says="too few units for all of their orders: 1")
+    with host.running():
+        rows = save_losses(host)
+        assert [(row["id"], row["details"]["missing"]) for row in rows if "cover_missing_units" in row["tasks"]] == [("A", 1)]
+        shortfall, order = [row for row in rows if row["obstacle"] == "not_in_stock"]
+        host.resume()
+        release = ["cluster", "apply-losses", "losses.json", "--release", order["id"], "--yes"]
+        assert f"--deferred {shortfall['key']}" in host.ctl(*release, status=FAILURE).stdout
+        for _ in range(2):
+            host.ctl(*release, "--deferred", shortfall["key"])
+            assert [(sku["available"], sku["missing"]) for sku in host.ctl_json("sku", "list")] == [(0, 0), (0, 0)]
+        persist(host)
+
+
+def paid_in_both(shop, *, with_backup):
+    """Every payment that the rolled-back node has received either pays an order or is listed with its amount."""
+    def pay(order, payment, **how):
+        host.ctl("order", "pay", order, "--amount", "1.00", "--currency", "EUR", "--idempotency-key", payment, **how)
+
+    users = ["twice", "same", "refused"]
+    host, disk, (twice, same, refused) = open_shop(shop, lambda host: [place(host, user) for user in users])
+    with host.running():
+        for order, payment in (twice, "first"), (same, "same"), (refused, "refused"):
+            pay(order, payment)
+        persist(host)
+        host.copy_backup("complete")
+    roll_back(host, disk, with_backup=with_backup)
+    with database_away(shop), host.running():
+        pay(twice, "second")
+        pay(same, "same")
+        host.ctl("order", "refund", same, "--amount", "0.30")
+        host.ctl("order", "cancel", refused)
+        pay(refused, "refused", status=REFUSED)
+        host.ctl("sku", "adjust", "A", "+7")
+    with host.running():
+        wait_for_advice(host)
+    recover(shop, host)
+    with host.running():
+        rows = finish(shop, host, restored=["before", *users], listed=[])
+    assert [(row["id"], row["amount"], row["tasks"], row["details"].get("duplicate_of"))
+            for row in rows if row["change"] == "payment.unapplied"] == [
+        ("second", 100, ["return_payment"], "first"), ("refused", 100, ["review_payment"], None)], rows
+    refund, _, delivery = [row for row in rows if row["kind"] == "other_history"]
+    assert refund["amount"] == 30 and "do not pay" in refund["description"] and "+7" in delivery["description"], rows
+
+
+def test_paid_in_both_with_the_backup(shop):
+    paid_in_both(shop, with_backup=True)
+
+
+def test_paid_in_both_with_the_backup_elsewhere(shop):
+    paid_in_both(shop, with_backup=False)
+
+
+def test_cancelled_in_the_restored_history(shop):
+    """The order is both listed as paid and due for a refund, so its row must warn."""
+    host, disk, order = open_shop(shop, lambda host: place(host, "ann"))
+    with host.running():
+        host.ctl("order", "cancel", order)
+        persist(host)
+        host.copy_backup("complete")
+    roll_back(host, disk, with_backup=False)
+    with host.running():
+        wait_for_advice(host)
+        host.ctl("order", "pay", order)
+        wait("the stray", lambda: psql(shop.url, "SELECT 1 FROM holdfast.set_aside"))
+    recover(shop, host)
+    host.recover("complete", status=FAILURE, says="only if you want to abandon that recovery")
+    with host.running():
+        rows = finish(shop, host, restored=["before"], listed=["ann"])
+        assert [row["tasks"] for row in rows if row["id"] == order] == [["review_payment"]], rows
+        assert len(host.ctl_json("payment", "list")) == 1
+
+
+def snapshot_from_the_hold_of_a_restore(shop, *, overrule):
+    """The rollback takes precedence, because the losses of that restore were settled in the other history."""
+    host, _, _ = open_shop(shop)
+    recover(shop, host)
+    disk = shutil.copytree(host.dir, "restored")
+    with host.running():
+        finish(shop, host, restored=["before"], listed=[])
+        buy(host, "ann")
+        persist(host)
+    host.replace(disk)
+    with host.running():
+        wait_for_advice(host)
+        assert "persist adopt" not in host.ctl("status", status=FAILURE).stderr
+        host.ctl("cluster", "apply-losses", "losses.json", "--yes", status=REFUSED, says="another history")
+        host.ctl("cluster", "resume", "--yes", status=REFUSED, says="another history")
+        host.copy_backup("held", has_dump=False)
+        if overrule:
+            host.ctl("cluster", "resume", "--overrule", "--yes")
+            buy(host, "bob")
+            wait_for_advice(host)
+    wait_disconnected(shop)
+    host.recover(host.dir / "backup" / host.option("cluster-id"))
+    with host.running():
+        finish(shop, host, restored=["before"], listed=["ann", "bob"] if overrule else ["ann"])
+
+
+def test_snapshot_from_the_hold_of_a_restore(shop):
+    snapshot_from_the_hold_of_a_restore(shop, overrule=False)
+
+
+def test_overruled_in_the_hold_of_a_restore(shop):
+    snapshot_from_the_hold_of_a_restore(shop, overrule=True)
+
+
+def test_several_servers(shop):
+    """Each server has an order of each history."""
+    host = shop.set_up(shards=2)
+    other = Shop(shop.server, shop.name + "_b")
+    host.add_server("b", other.url)
+    host.ctl("migrate", "up")
+    (before, ann, bob), (carl, dan, _) = [
+        psql(shop.url, f"SELECT n FROM generate_series(1, 99) n WHERE holdfast.shard(n::text, 2) = {shard} LIMIT 3").split()
+        for shard in (0, 1)]
+    with host.running():
+        host.open_sale()
+        host.ctl("shard", "move", "1", "--to", "b")
+        buy(host, before)
+        persist(host)
+        host.copy_backup("first")
+    disk = copy_disk(host)
+    with host.running():
+        buy(host, ann, carl)
+        persist(host)
+    roll_back(host, disk, with_backup=True)
+    with database_away(shop), database_away(other), host.running():
+        buy(host, dan, bob)
+    with host.running():
+        wait_for_advice(host)
+        refuses_orders(host)
+    wait_disconnected(other)
+    recover(shop, host)
+    with host.running():
+        finish(shop, host, restored=[before], listed=[ann, bob, carl, dan])
+
+
 def test_without_a_continuous_backup(shop):
     """A snapshot from the hold has a higher log index than the lost order."""
     host, disk, _ = open_shop(shop)
@@ -288,6 +470,7 @@ def three_hosts(shop, *, with_backup):
     with three.serve(), one.running():
         wait_for_advice(one)
         refuses_orders(one)
+        one.ctl("status", status=FAILURE, says="node 2 does not answer: leave it stopped")
         with database_away(shop):
             one.ctl("member", "move-leader", "--yes")
             refuses_orders(one)

@@ -25,11 +25,11 @@ enum ctl_exit history_split_find_in_file(struct ctl *ctl, const struct ctl_serve
 /* Returns CTL_REFUSED, with a message, if the state has diverged. */
 enum ctl_exit history_split_check(const struct history_split *split);
 
-/* A condition on a row `s` of holdfast.set_aside: it is a stray (storage/postgres/writer/stray_writer.h) that concerns a
- * restore of the state at time_ms, which is an SQL expression. Both histories can have run at the same time. */
-#define HISTORY_IS_STRAY(time_ms)                                                                  \
-    "s.kind = 'event' AND s.content ? 'stray' AND round(extract(epoch FROM "                       \
-    "greatest(s.set_aside_at,"                                                                     \
-    " (s.content ->> 'created_at')::timestamptz)) * 1000) >= " time_ms
+/* A condition on a row `s` of holdfast.set_aside, to be followed by a time in milliseconds: the row is a stray
+ * (storage/postgres/writer/stray_writer.h) that concerns a restore of the state at that time. Both histories can have run at
+ * the same time. */
+#define HISTORY_IS_STRAY_SINCE                                                                     \
+    " s.kind = 'event' AND s.content ? 'stray' AND round(extract(epoch FROM"                       \
+    " greatest(s.set_aside_at, (s.content ->> 'created_at')::timestamptz)) * 1000) >= "
 
 #endif

@@ -24,7 +24,7 @@ static bool exclude_reused_ids(struct recovery *r, PGconn *c, uint64_t *index)
                "  WHEN s.content ->> 'type' IN ('order.placed', 'order.exchange_placed')"
                "  THEN holdfast.order_id(s.content -> 'payload' ->> 'order') END"
                "  AND o.created_at <> (s.content ->> 'created_at')::timestamptz"
-               " WHERE s.cluster_id = $1::uuid AND " HISTORY_IS_STRAY("$2::bigint"),
+               " WHERE s.cluster_id = $1::uuid AND" HISTORY_IS_STRAY_SINCE "$2::bigint",
         VALUES(r->record.from_id, time_ms)};
     bool good = postgres_read(&r->session, c, &statement, &records) == CTL_OK;
     const json_t *row = json_array_get(records, 0);

@@ -91,6 +91,18 @@ static void explain_action(json_t *sums, const char *action, const char *meaning
     text_close(&kinds);
 }
 
+static void explain_missing_units(const json_t *rows)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *details = json_object_get(json_array_get(rows, i), "details");
+        count += losses_number(details, "missing") > 0 ? 1 : 0;
+    }
+    if (count > 0) {
+        fprintf(stderr, "  SKUs with too few units for all of their orders: %zu\n", count);
+    }
+}
+
 static void explain_hold(const struct recovery *r, json_t *sums)
 {
     char time[CLOCK_RFC3339_SIZE];
@@ -104,6 +116,7 @@ static void explain_hold(const struct recovery *r, json_t *sums)
                 (long long)losses_number(json_object_get(sums, "held_back"), "order"));
         explain_action(sums, "replayed", "changes that were repeated");
         explain_action(sums, "manual", "changes that need your decision");
+        explain_missing_units(r->losses);
     }
     fprintf(
         stderr,

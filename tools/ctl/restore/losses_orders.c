@@ -144,6 +144,11 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
                       json_object_get(h->placed, "from_line") != NULL, "exchanges_closed",
                       json_object_get(h->last, "exchanges_closed") != NULL, "replaced_by",
                       json_object_get(exchanged, "replaced_by"), "held_back");
+    if (h->placed == NULL && json_array_size(l->strays) > 0) { /* the other history has ended it */
+        losses_describe(row, "; the cluster lists its payment for refund, so ship it only if you "
+                             "keep the money and mark the payment as returned");
+        losses_add_task(row, "review_payment");
+    }
     if (holds_units) {
         hold_back(l, h, row);
     } else if (losses_is_type(h->ended, "order.expired")) {
@@ -181,7 +186,8 @@ void losses_mark_short_orders(const struct losses *l, json_t *rows)
         if (strcmp(losses_text(row, "action"), "held_back") == 0 &&
             covers_shortage(l, losses_text(row, "id"), shortages)) {
             losses_set_action(row, LOSS_MANUAL);
-            losses_describe(row, "; its units are not in stock, so they could not be held back");
+            losses_describe(row, "; its units are not in stock, so they could not be held back"
+                                 "; release it only together with the write-off in the SKU's row");
             losses_set_obstacle(row, "not_in_stock");
         }
     }

@@ -25,25 +25,22 @@
 /* A stray can have been recorded twice. One from before the split, which PostgreSQL lacked, can have been written since: it
  * is then in the outbox, or it was set aside as an ordinary event, which sorts first. */
 #define STRAYS_SQL                                                                                 \
-    "SELECT json_build_object('index', e.log_index,"                                               \
-    " 'payload', e.payload || jsonb_build_object('type', e.type), 'restored', EXISTS ("            \
-    "  SELECT FROM holdfast.orders o WHERE o.shard = e.shard"                                      \
-    "  AND o.id = CASE WHEN e.type LIKE 'order.%%' THEN holdfast.order_id(e.payload ->> 'order') " \
-    "END))"                                                                                        \
-    " FROM (SELECT DISTINCT ON (x.created_at, x.sequence, x.log_index) x.*,"                       \
-    "  " HISTORY_IS_STRAY(                                                                         \
-        "%" PRId64) " AS is_stray"                                                                 \
-                    "  FROM holdfast.set_aside s, jsonb_populate_record(NULL::holdfast.outbox, "   \
-                    "s.content) x"                                                                 \
-                    "  WHERE s.kind = 'event' AND EXISTS (SELECT FROM holdfast.set_aside WHERE "   \
-                    "content ? 'stray')"                                                           \
-                    "  ORDER BY x.created_at, x.sequence, x.log_index, s.content ? 'stray', "      \
-                    "s.set_aside_at DESC) e"                                                       \
-                    " WHERE e.is_stray AND e.log_index > %" PRId64                                 \
-                    " AND NOT EXISTS (SELECT FROM holdfast.outbox x WHERE x.sequence = e.sequence" \
-                    "  AND x.shard = e.shard AND x.log_index = e.log_index AND x.created_at = "    \
-                    "e.created_at)"                                                                \
-                    " ORDER BY e.created_at, e.sequence"
+    "WITH e AS (SELECT DISTINCT ON (x.created_at, x.sequence, x.log_index) x.*,"                   \
+    "  CASE WHEN x.type LIKE 'order.%%' THEN holdfast.order_id(x.payload ->> 'order') END"         \
+    "  AS order_id," HISTORY_IS_STRAY_SINCE "%" PRId64 " AS is_stray"                              \
+    "  FROM holdfast.set_aside s, jsonb_populate_record(NULL::holdfast.outbox, s.content) x"       \
+    "  WHERE s.kind = 'event' AND EXISTS (SELECT FROM holdfast.set_aside WHERE content ? 'stray')" \
+    "  ORDER BY x.created_at, x.sequence, x.log_index, s.content ? 'stray', s.set_aside_at DESC)"  \
+    " SELECT json_build_object('index', e.log_index,"                                              \
+    "  'payload', e.payload || jsonb_build_object('type', e.type),"                                \
+    "  'restored', EXISTS (SELECT FROM holdfast.orders o"                                          \
+    "   WHERE o.shard = e.shard AND o.id = e.order_id),"                                           \
+    "  'payment', (SELECT min(p.payment_id) FROM holdfast.payments p"                              \
+    "   WHERE p.shard = e.shard AND p.order_id = e.order_id AND p.outcome = 'paid'))"              \
+    " FROM e WHERE e.is_stray AND e.log_index > %" PRId64                                          \
+    " AND NOT EXISTS (SELECT FROM holdfast.outbox x WHERE x.sequence = e.sequence"                 \
+    "  AND x.shard = e.shard AND x.log_index = e.log_index AND x.created_at = e.created_at)"       \
+    " ORDER BY e.created_at, e.sequence"
 
 /* Log indexes that are further apart than this belong to different clusters. */
 #define SAME_CLUSTER ((int64_t)RESTORE_INDEX_GAP / 2)

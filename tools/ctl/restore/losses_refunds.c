@@ -328,7 +328,9 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     bool returned = losses_is_type(event, "payment.returned");
     bool in_part = losses_is_type(event, "payment.partially_returned");
     const char *state = ": return it at the payment platform, unless it has been refunded there";
-    if (losses_text(event, "review_reason")[0] != '\0') {
+    if (strcmp(losses_text(event, "review_reason"), "OTHER_HISTORY") == 0) {
+        state = ", unless the other history took it: check your own records before you return it";
+    } else if (losses_text(event, "review_reason")[0] != '\0') {
         state = ", unless it paid one that is gone: check your own records before you return it";
     }
     if (returned) {
@@ -342,6 +344,12 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     losses_set_money(row, json_object_get(event, "paid_amount"),
                      json_object_get(event, "paid_currency"));
     set_returnable_change(row, event, lost);
+    const char *first = losses_text(event, "duplicate_of");
+    if (first[0] != '\0') {
+        losses_describe(row, "; order %s was paid in both histories, and keeps payment %s",
+                        losses_text(event, "order"), first);
+        losses_add_details(row, "{s:s}", "duplicate_of", first);
+    }
     if (lost) {
         return;
     }

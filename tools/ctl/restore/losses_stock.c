@@ -112,6 +112,23 @@ static enum ctl_exit record_held_back(struct losses *l, const char *id, int64_t 
     return rv;
 }
 
+/* Marks the row if restored orders lack units after the write-off, as when two histories have sold the same ones. */
+static enum ctl_exit mark_missing_units(struct losses *l, const char *id, json_t *row)
+{
+    Holdfast__Response *response;
+    enum ctl_exit rv = find_sku(l, id, &response);
+    json_int_t missing = rv == CTL_OK && response != NULL ? response->skus->items[0]->missing : 0;
+    if (missing > 0) {
+        losses_describe(
+            row, "; its orders now lack %lld, so add stock, or refund and release lost orders",
+            missing);
+        losses_add_details(row, "{s:I}", "missing", missing);
+        losses_add_task(row, "cover_missing_units");
+    }
+    ctl_free(response);
+    return rv;
+}
+
 static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
 {
     Holdfast__Response *response = NULL;
@@ -128,6 +145,7 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
                                  "%" PRId64 " %s taken off sale for lost orders and stock changes",
                                  -sum - left, -sum - left == 1 ? "unit is" : "units are");
         losses_set_change(row, "stock.decrease", "{s:I}", "units", (json_int_t)(-sum - left));
+        rv = mark_missing_units(l, id, row);
     }
     if (rv == CTL_OK && (sum > 0 || is_new)) {
         json_t *row =

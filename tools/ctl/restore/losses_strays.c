@@ -1,10 +1,17 @@
 /* The losses of a second history: what rolled-back nodes did. See losses.h and docs/internals/design/two-histories.md.
  *
- * Their new orders are lost orders like any other, and their payments of older orders are repeated. Everything else is only
- * listed, because both histories may have received the same request, and only a person can tell. */
+ * Their new orders are lost orders like any other, and their payments of older orders are repeated or listed for return.
+ * Everything else is only listed, because both histories may have received the same request, and only a person can tell. */
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "proto/record/order_id.h"
 #include "tools/ctl/restore/losses.h"
+
+static bool is_of_group(const json_t *event, const char *prefix)
+{
+    return strncmp(losses_text(event, "type"), prefix, strlen(prefix)) == 0;
+}
 
 static bool is_placement(const json_t *event)
 {
@@ -41,28 +48,64 @@ static void rename_links(const struct losses *l, json_t *event)
 /* The restored cluster finds these out by itself. */
 static bool follows_from_state(const json_t *event)
 {
-    bool is_stock_level = strncmp(losses_text(event, "type"), "stock.", strlen("stock.")) == 0 &&
-                          !losses_is_type(event, "stock.changed");
+    bool is_stock_level = is_of_group(event, "stock.") && !losses_is_type(event, "stock.changed");
     return is_stock_level || losses_is_type(event, "order.expired") ||
            json_object_get(event, "lapsed") != NULL;
 }
 
-static void take_stray(struct losses *l, json_t *event)
+/* Lists the event's payment among those that paid no order. */
+static void take_unapplied(struct losses *l, json_t *event)
+{
+    json_object_set_new(event, "lost", json_true());
+    json_object_set(l->returnable, losses_text(event, "payment"), event);
+    l->any = true;
+}
+
+/* The payment of an order from before the split. restored: the ID of the payment that it has in the cluster, or "". */
+static void take_payment(struct losses *l, json_t *event, const char *restored)
 {
     const char *order = losses_text(event, "order");
-    const json_t *paid = losses_find_event(l, order, "order.paid");
-    bool is_of_order = strncmp(losses_text(event, "type"), "order.", strlen("order.")) == 0;
-    bool is_payment = losses_is_type(event, "order.paid");
-    bool is_same_payment =
-        is_payment && strcmp(losses_text(paid, "payment"), losses_text(event, "payment")) == 0;
-    if (is_of_order && json_object_get(l->stray_names, order) != NULL) {
+    const json_t *lost = losses_find_event(l, order, "order.paid");
+    const char *first = lost != NULL ? losses_text(lost, "payment") : restored;
+    const char *second = losses_text(event, "payment");
+    if (first[0] != '\0' && second[0] != '\0' && strcmp(first, second) != 0) {
+        json_object_set_new(event, "duplicate_of", json_string(first));
+        take_unapplied(l, event);
+    } else if (lost == NULL) {
+        losses_take_event(l, order, event);
+    }
+}
+
+static void take_stray(struct losses *l, const json_t *row)
+{
+    json_t *event = json_object_get(row, "payload");
+    const char *order = losses_text(event, "order");
+    if (is_of_group(event, "order.") && json_object_get(l->stray_names, order) != NULL) {
         rename_links(l, event);
         losses_take_event(l, losses_text(event, "order"), event);
-    } else if (is_payment && paid == NULL) {
-        losses_take_event(l, order, event);
-    } else if (!is_same_payment && !follows_from_state(event)) {
+    } else if (losses_is_type(event, "order.paid")) {
+        take_payment(l, event, losses_text(row, "payment"));
+    } else if (losses_is_type(event, "order.refund_due") ||
+               losses_is_type(event, "payment.rejected") ||
+               losses_is_type(event, "payment.unmatched")) {
+        take_unapplied(l, event);
+    } else if (!follows_from_state(event)) {
         json_array_append(l->stray_changes, event);
         l->any = true;
+    }
+}
+
+/* A payment that one history has refused can have paid an order in the other. */
+static void ask_for_reviews(const struct losses *l)
+{
+    const char *id;
+    json_t *event;
+    json_object_foreach(l->returnable, id, event)
+    {
+        if (json_object_get(event, "duplicate_of") == NULL &&
+            json_object_get(event, "review_reason") == NULL) {
+            json_object_set_new(event, "review_reason", json_string("OTHER_HISTORY"));
+        }
     }
 }
 
@@ -89,7 +132,10 @@ void losses_take_strays(struct losses *l)
             index = losses_number(row, "index");
             name_orders_of_batch(l, i);
         }
-        take_stray(l, json_object_get(row, "payload"));
+        take_stray(l, row);
+    }
+    if (json_array_size(l->strays) > 0) {
+        ask_for_reviews(l);
     }
 }
 
@@ -117,6 +163,25 @@ static const char *find_subject(const json_t *event)
     return subject;
 }
 
+static void describe_change(json_t *row, const json_t *event)
+{
+    if (losses_is_type(event, "stock.changed")) {
+        losses_describe(row, ": %s of %+" PRId64 "; count the SKU before you resume",
+                        losses_text(event, "kind"), losses_number(event, "change"));
+    } else if (is_of_group(event, "payment.")) {
+        losses_describe(
+            row, "; check payment %s at the platform before you return it again or ship for it",
+            losses_text(event, "payment"));
+    } else if (losses_number(event, "refunded_now") > 0) {
+        losses_describe(row,
+                        "; record it if the order lacks it, but do not pay the money out again");
+        losses_set_money(row, json_object_get(event, "refunded_now"),
+                         json_object_get(event, "currency"));
+    } else {
+        losses_describe(row, "; repeat it if it is still needed");
+    }
+}
+
 void losses_list_strays(struct losses *l)
 {
     for (size_t i = 0; i < json_array_size(l->rows); i++) {
@@ -128,9 +193,9 @@ void losses_list_strays(struct losses *l)
     for (size_t i = 0; i < json_array_size(l->stray_changes); i++) {
         json_t *event = json_array_get(l->stray_changes, i);
         const char *type = losses_text(event, "type");
-        json_t *row = losses_add(
-            l, "other_history", find_subject(event), LOSS_MANUAL,
-            "%s happened on the rolled-back nodes; repeat it if it is still needed", type);
+        json_t *row = losses_add(l, "other_history", find_subject(event), LOSS_MANUAL,
+                                 "%s happened on the rolled-back nodes", type);
+        describe_change(row, event);
         losses_set_change(row, "other_history", "{s:s, s:O}", "type", type, "event", event);
         losses_add_task(row, "repeat_by_hand");
     }
