@@ -20,6 +20,9 @@
 #define AGE_MIN_MS (-60000)
 #define AGE_MAX_MS 86400000
 
+/* The log adds to the state of the last snapshot, which is nearly empty in a new cluster. */
+#define SNAPSHOT_MARGIN (UINT64_C(1) << 20)
+
 /* ---- the folders ---- */
 
 struct folders {
@@ -250,7 +253,7 @@ bool source_read(struct recovery *r, const char *directory)
         (void)note_folders(r, list_folders(r->setup.backup_dir));
     }
     uint64_t copies = r->needs_bundle || source_find_target(r) != NULL ? 2 : 1;
-    if (!preflight_writable(".", copies * size)) {
+    if (!preflight_writable(".", copies * (size + SNAPSHOT_MARGIN))) {
         ctl_hint("the same command in another working directory");
         return false;
     }
