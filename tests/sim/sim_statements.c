@@ -436,8 +436,7 @@ enum sim_outcome sim_statement_run(struct sim_session *x, const char *sql, size_
         return STATEMENT_DONE;
     } else if (starts(sql, "INSERT INTO holdfast.cluster (cluster_id, shards) VALUES (")) {
         return run_insert_cluster(x, sql);
-    } else if (starts(sql,
-                      "SELECT replace(cluster_id::text, '-', ''), shards FROM holdfast.cluster")) {
+    } else if (starts(sql, "SELECT replace(cluster_id::text, '-', ''), shards, ")) {
         return select_cluster(x);
     } else if (starts(sql, "UPDATE holdfast.cluster SET sinks_suspect_since = ") ||
                starts(sql, "SELECT 1 FROM holdfast.cluster WHERE sinks_suspect_since ")) {
