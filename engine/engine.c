@@ -21,6 +21,7 @@
 #include "engine/deadline.h"
 #include "engine/event_queue.h"
 #include "engine/lease.h"
+#include "engine/orders/cart.h"
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/idempotency.h"
 #include "engine/orders/order_archive.h"
@@ -172,7 +173,15 @@ void engine_try_limits(const struct command_limits *limits, uint32_t shards)
     engine_destroy(e);
 }
 
-static enum result run(struct engine *e, const struct intent *in, struct reply *r)
+/* A payment can refund too, but checks for itself, so that ordinary ones never wait. */
+static bool can_refund(enum command_kind kind)
+{
+    return kind == COMMAND_ORDER_REFUND || kind == COMMAND_ORDER_EXCHANGE ||
+           kind == COMMAND_PAYMENT_REFUNDED || kind == COMMAND_PAYMENT_RETURNED;
+}
+
+/* The refusals that precede those of the command's own rule. */
+static enum result admit(struct engine *e, const struct intent *in, struct reply *r)
 {
     const struct command *c = &in->command;
     if (c->if_version != 0 && !precondition_holds(e, c, r)) {
@@ -187,6 +196,22 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
             r->order = c->order_recall.order.id;
         }
         return RESULT_INVALID;
+    }
+    if (c->kind == COMMAND_ORDER_PLACE || !rule_in_force(e, RULE_CATALOGUE_SALES)) {
+        return RESULT_OK;
+    }
+    if (can_refund(c->kind) && !event_room_for_refund(e)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    return cart_check_command(e, c, r);
+}
+
+static enum result run(struct engine *e, const struct intent *in, struct reply *r)
+{
+    const struct command *c = &in->command;
+    enum result refusal = admit(e, in, r);
+    if (refusal != RESULT_OK) {
+        return refusal;
     }
     switch (c->kind) {
     case COMMAND_INIT:
@@ -415,6 +440,12 @@ static void fetch_older_order(struct engine *e, const struct intent *in)
     }
 }
 
+/* The caller can correct such a request, and send it under the same key. */
+static bool is_malformed(const struct reply *r)
+{
+    return r->result == RESULT_INVALID && r->detail != 0;
+}
+
 /* Runs a command whose key, if it has one, is new, and keeps the answer. */
 static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
 {
@@ -439,8 +470,8 @@ static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
         sale_hide_witness(e, e->about.sale, r);
     }
     bool placed = placing && r->result == RESULT_OK && (r->flags & REPLY_ENTERED) == 0;
-    bool kept =
-        keyed && !placed && !result_is_try_again(r->result) && !payment_is_none(e, in, r->result);
+    bool kept = keyed && !placed && !result_is_try_again(r->result) && !is_malformed(r) &&
+                !payment_is_none(e, in, r->result);
     if (!kept || e->root->initialized == 0) {
         return;
     }

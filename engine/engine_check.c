@@ -331,6 +331,8 @@ static void check_sales(struct audit *a)
         const struct sale *s = sale_at(e, i);
         left += sale_orders_left(e, i);
         expect(a, s->orders_in_memory == a->sale_orders[i], "sale %.*s: orders", s->id_size, s->id);
+        expect(a, sale_is_catalogue(e, i) == (sale_settings_at(e, i)->catalogue != 0),
+               "sale %.*s: its kind", s->id_size, s->id);
         bool swept = sale_retention_end(e, i, 0) <= e->root->time_ms;
         expect(a, swept || s->eligibilities_granted == a->sale_granted[i], "sale %.*s: rights",
                s->id_size, s->id);
@@ -360,7 +362,7 @@ static void check_events(struct audit *a)
     const struct engine *e = a->e;
     const struct root *r = e->root;
     uint64_t used = r->event_next - r->event_first, oldest = engine_events_oldest(e);
-    uint32_t notes = 0, changes = 0;
+    uint32_t notes = 0, changes = 0, long_refunds = 0;
     expect(a, !has_database(e) || used + r->orders_pending <= r->events_max,
            "no room for the ends of %u orders", r->orders_pending);
     expect(a,
@@ -394,7 +396,9 @@ static void check_events(struct audit *a)
         const struct event_payment *payment = event_payment_at(e, slot);
         notes += payment->note != 0 ? 1 : 0;
         notes += payment->unreadable != 0 ? 1 : 0;
+        long_refunds += event_refund_at(e, slot)->lines_count > OFFERED_LINES_MAX ? 1 : 0;
     }
+    expect(a, long_refunds == slab_live(e, TABLE_LONG_REFUND), "%u long refunds", long_refunds);
     for (uint32_t i = 1; i <= returnable_used(e); i++) {
         notes += returnable_at(e, i)->unreadable != 0 ? 1 : 0;
     }

@@ -8,8 +8,8 @@
  * newest ones again. Then the leader acknowledges less than before, `first` goes back, and they are
  * written again. Kept events use room that nobody needs: they go, the oldest first, when a new event
  * needs the place, when an order or a member that they are about is to leave memory (event_release),
- * when there are more than EVENTS_KEPT_MAX, and when the changes of sales among them take half of
- * that table. So going back never breaks what the next paragraph says: the ring has place for all
+ * when there are more than EVENTS_KEPT_MAX, and when the changes of sales or the refunds of long carts
+ * among them take half of their table. So going back never breaks what the next paragraph says: the ring has place for all
  * events from `oldest` on, and for the ends of pending orders.
  *
  * Room. The end of a pending order (paid in time, cancelled, expired) cannot be refused, so its
@@ -30,6 +30,7 @@
 #define PAYMENT_MARGIN_SHARE 16
 #define EVENTS_KEPT_MAX      (1u << 19) /* some 30 MB of a checkpoint */
 #define EVENTS_RELEASED_MAX  16         /* in one step of a record that leaves */
+#define REFUNDS_PER_COMMAND  12         /* more than any command makes */
 
 int64_t event_room(const struct engine *e)
 {
@@ -44,6 +45,11 @@ int64_t event_room(const struct engine *e)
 bool event_room_for(const struct engine *e, int64_t events)
 {
     return event_room(e) >= events + e->root->events_max / PAYMENT_MARGIN_SHARE;
+}
+
+bool event_room_for_refund(const struct engine *e)
+{
+    return slab_live(e, TABLE_LONG_REFUND) < LONG_REFUNDS_MAX - REFUNDS_PER_COMMAND;
 }
 
 /* The first event that is in memory. */
@@ -62,6 +68,9 @@ static void erase(struct engine *e, uint64_t sequence)
     text_drop(e, v->text);
     if (v->kind == EVENT_SALE_CHANGED) {
         slab_give(e, TABLE_SALE_CHANGE, event_more_at(e, slot)->sale_change);
+    }
+    if (slab_live(e, TABLE_LONG_REFUND) > 0 && event_refund_at(e, slot)->long_refund != 0) {
+        slab_give(e, TABLE_LONG_REFUND, event_refund_at(e, slot)->long_refund);
     }
     payment_note_drop(e, p->note);
     payment_note_drop(e, p->unreadable);
@@ -132,6 +141,18 @@ void event_set_returned(struct engine *e, int64_t now, int64_t total)
     struct event_refund *v = event_refund_edit(e, event_newest(e));
     v->amount = now;
     v->total_amount = total;
+}
+
+struct refunded_line *event_edit_refunded_line(struct engine *e, uint32_t line)
+{
+    struct event_refund *v = event_refund_edit(e, event_newest(e));
+    if (line < OFFERED_LINES_MAX) {
+        return &v->line[line];
+    }
+    if (v->long_refund == 0) {
+        v->long_refund = slab_take(e, TABLE_LONG_REFUND);
+    }
+    return &long_refund_edit(e, v->long_refund)->line[line - OFFERED_LINES_MAX];
 }
 
 struct event_stock *event_stock_describe(struct engine *e, uint32_t sku)
@@ -238,7 +259,8 @@ static bool keeps_too_many(const struct engine *e)
 {
     uint64_t kept = e->root->event_first - oldest(e);
     return kept > EVENTS_KEPT_MAX ||
-           (kept > 0 && (!has_database(e) || slab_live(e, TABLE_SALE_CHANGE) > SALE_CHANGES / 2));
+           (kept > 0 && (!has_database(e) || slab_live(e, TABLE_SALE_CHANGE) > SALE_CHANGES / 2 ||
+                         slab_live(e, TABLE_LONG_REFUND) > LONG_REFUNDS_MAX / 2));
 }
 
 bool event_trim_due(const struct engine *e)

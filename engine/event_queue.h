@@ -24,6 +24,10 @@ void event_ring_lengthen(struct engine *e, uint32_t events_max_before);
 int64_t event_room(const struct engine *e);
 /* Room for events that only follow a wish, not money: keeps a margin for those of payments. */
 bool event_room_for(const struct engine *e, int64_t events);
+/* A command that can refund needs this as well. It is false while 500 refunds of long carts wait for PostgreSQL. */
+bool event_room_for_refund(const struct engine *e);
+/* An order line of the newest event, which is a refund. */
+struct refunded_line *event_edit_refunded_line(struct engine *e, uint32_t line);
 struct event *event_add(struct engine *e, enum event_kind kind, uint32_t shard);
 /* Texts about payments, in a table of their own. 0 is "". */
 uint32_t payment_note_put(struct engine *e, struct str text);

@@ -29,7 +29,8 @@
     RULE(DRAW_LIST_IS_STORED,       7, "the entries of a draw leave memory without waiting until PostgreSQL has their list") \
     RULE(RESTORE_KEEPS_DECISIONS,   7, "a restore can refuse a late payment or an exchange that was accepted") \
     RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised") \
-    RULE(RECALLED_ORDERS_MAKE_ROOM, 8, "old orders that were loaded from PostgreSQL can keep new orders out of a full cluster")
+    RULE(RECALLED_ORDERS_MAKE_ROOM, 8, "old orders that were loaded from PostgreSQL can keep new orders out of a full cluster") \
+    RULE(CATALOGUE_SALES,           8, "there are no catalogue sales")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,

@@ -18,7 +18,9 @@
 #define URL_SIZE_MAX         400  /* of a picture or a link on a sale's page */
 #define DESCRIPTION_SIZE_MAX 1000 /* UTF-8: on a sale's page */
 #define LANGUAGE_SIZE_MAX    8    /* "zh-Hant" */
-#define ORDER_LINES_MAX      16
+#define ORDER_LINES_MAX      100  /* of an order in a catalogue sale */
+#define OFFERED_LINES_MAX    16   /* of an order in any other sale */
+#define ORDER_UNITS_MAX      16000000     /* in all order lines together */
 #define EXTRAS_MAX           8            /* of one order */
 #define EXTRA_LABEL_SIZE_MAX 47           /* UTF-8 */
 #define EXTRA_AMOUNT_MAX     100000000000 /* minor units, above or below zero */
@@ -41,7 +43,9 @@
 #define REFUND_NOTES_MAX     4096            /* refunds of payments that are not known, likewise */
 #define REFUND_TOTALS_MAX    65536 /* payments whose refunds the platform dates, likewise */
 
-#define GOODS_AMOUNT_MAX (1ll * QUANTITY_MAX * UNIT_PRICE_MAX * ORDER_LINES_MAX)
+_Static_assert(ORDER_UNITS_MAX == OFFERED_LINES_MAX * QUANTITY_MAX,
+               "only a cart needs a check of its units");
+#define GOODS_AMOUNT_MAX (1ll * ORDER_UNITS_MAX * UNIT_PRICE_MAX)
 _Static_assert(GOODS_AMOUNT_MAX < INT64_MAX - EXTRAS_MAX * EXTRA_AMOUNT_MAX,
                "the amount of the largest order fits, so that it needs no overflow check");
 

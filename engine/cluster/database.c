@@ -47,8 +47,8 @@ static bool nearly_full(const struct engine *e, enum table_id id)
 
 bool orders_need_room(const struct engine *e)
 {
-    return nearly_full(e, TABLE_ORDER) || nearly_full(e, TABLE_USER) ||
-           nearly_full(e, TABLE_MEMBER);
+    return nearly_full(e, TABLE_ORDER) || nearly_full(e, TABLE_LINES) ||
+           nearly_full(e, TABLE_USER) || nearly_full(e, TABLE_MEMBER);
 }
 
 bool orders_may_retire(const struct engine *e)

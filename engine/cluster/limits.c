@@ -142,6 +142,14 @@ static enum limit_level level_of(const struct engine *e, const struct limit_use 
                                            : LIMIT_LEVEL_ROOM;
 }
 
+/* Long carts can use up the order lines first, so OFFERED_LINES_MAX of them count as one order. */
+static uint32_t count_orders(const struct engine *e)
+{
+    const uint32_t records_per_order = OFFERED_LINES_MAX / LINES_PER_RECORD;
+    uint32_t by_lines = (slab_live(e, TABLE_LINES) + records_per_order - 1) / records_per_order;
+    return by_lines > slab_live(e, TABLE_ORDER) ? by_lines : slab_live(e, TABLE_ORDER);
+}
+
 void engine_read_limits(const struct engine *e, struct limit_use out[static LIMITS_COUNT])
 {
     const struct root *r = e->root;
@@ -151,7 +159,7 @@ void engine_read_limits(const struct engine *e, struct limit_use out[static LIMI
         {LIMIT_SALES, slab_live(e, TABLE_SALE), r->sales_max, 0},
         {LIMIT_USERS, slab_live(e, TABLE_USER), r->users_max, 0},
         {LIMIT_ELIGIBILITIES, slab_live(e, TABLE_MEMBER), r->eligibilities_max, 0},
-        {LIMIT_ORDERS, slab_live(e, TABLE_ORDER), r->orders_max, 0},
+        {LIMIT_ORDERS, count_orders(e), r->orders_max, 0},
         {LIMIT_IDEMPOTENCY, slab_live(e, TABLE_ANSWER), r->idempotency_max, 0},
         {LIMIT_LEASES, slab_live(e, TABLE_LEASE), r->leases_max, 0},
         {LIMIT_EVENTS, events, r->events_max, 0},

@@ -11,10 +11,14 @@ struct demand_item {
     int64_t held; /* by the order that gives way to this one */
 };
 
+#define DEMAND_INDEX_BITS 12
+
 /* Items are in order of first mention. Only `count` needs a value to begin with. */
 struct demand {
     uint32_t count;
     struct demand_item item[2 * ORDER_LINES_MAX * SKU_PARTS_MAX];
+    uint16_t index
+        [1 << DEMAND_INDEX_BITS]; /* a hash table of positions from 1, once there are many items */
 };
 
 /* allowance: that of the order line's offer. */

@@ -14,64 +14,52 @@
 
 #include "base/bytes.h"
 
-void lines_sum(const struct command_line *lines, uint32_t count, struct line_sums *out)
-{
-    out->count = 0;
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t at = 0;
-        while (at < out->count && !str_equal(out->line[at].sku, lines[i].sku)) {
-            at++;
-        }
-        if (at == out->count) {
-            out->count++;
-            out->line[at] = (struct command_line){lines[i].sku, 0};
-            out->mention[at] = i + 1;
-        }
-        out->line[at].quantity += lines[i].quantity; /* 16 × QUANTITY_MAX fits */
-    }
-}
-
-static bool is_before(struct str a, struct str b)
+static int compare_skus(struct str a, struct str b)
 {
     int order = memcmp(a.ptr, b.ptr, a.len < b.len ? a.len : b.len);
-    return order != 0 ? order < 0 : a.len < b.len;
+    return order != 0 ? order : (int)a.len - (int)b.len;
 }
 
-static void sort(struct line_sums *s)
+/* Whether the SKU is there. *place is where it is in by_sku, or belongs. */
+static bool find_place(const struct line_sums *sums, struct str sku, uint32_t *place)
 {
-    for (uint32_t i = 1; i < s->count; i++) {
-        struct command_line line = s->line[i];
-        uint32_t mention = s->mention[i], at = i;
-        for (; at > 0 && is_before(line.sku, s->line[at - 1].sku); at--) {
-            s->line[at] = s->line[at - 1];
-            s->mention[at] = s->mention[at - 1];
+    uint32_t low = 0, high = sums->count;
+    while (low < high) {
+        uint32_t middle = (low + high) / 2;
+        int order = compare_skus(sku, sums->line[sums->by_sku[middle]].sku);
+        if (order == 0) {
+            *place = middle;
+            return true;
         }
-        s->line[at] = line;
-        s->mention[at] = mention;
+        if (order < 0) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
     }
+    *place = low;
+    return false;
 }
 
-/* The lines of an order that the command has; returns how many. */
-static uint32_t lines_of(const struct command *c, const struct command_line **lines)
+void lines_sum(const struct command_line *lines, uint32_t count, struct line_sums *out)
 {
-    switch ((int)c->kind) { /* an int: all others have none */
-    case COMMAND_ORDER_PLACE:
-        *lines = c->order_place.lines;
-        return c->order_place.lines_count;
-    case COMMAND_ORDER_REPLACE:
-        *lines = c->order_replace.lines;
-        return c->order_replace.lines_count;
-    case COMMAND_ORDER_EXCHANGE:
-        *lines = c->order_exchange.lines;
-        return c->order_exchange.lines_count;
-    case COMMAND_ORDER_CANCEL:
-        *lines = c->order_cancel.lines;
-        return c->order_cancel.lines_count;
-    case COMMAND_ORDER_REFUND:
-        *lines = c->order_refund.lines;
-        return c->order_refund.lines_count;
-    default:
-        return 0;
+    out->count = out->second_price = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t place;
+        if (!find_place(out, lines[i].sku, &place)) {
+            memmove(&out->by_sku[place + 1], &out->by_sku[place], out->count - place);
+            out->by_sku[place] = (uint8_t)out->count;
+            out->line[out->count] = lines[i];
+            out->mention[out->count++] = i + 1;
+            continue;
+        }
+        struct command_line *sum = &out->line[out->by_sku[place]];
+        sum->quantity += lines[i].quantity; /* ORDER_LINES_MAX × QUANTITY_MAX fits */
+        bool same_price =
+            sum->has_price == lines[i].has_price && sum->unit_price == lines[i].unit_price;
+        if (!same_price && out->second_price == 0) {
+            out->second_price = i + 1;
+        }
     }
 }
 
@@ -113,9 +101,8 @@ void fingerprint_take_payment(const struct engine *e, struct intent *in)
 static void sorted_lines(const struct command *c, struct line_sums *out)
 {
     const struct command_line *lines = NULL;
-    uint32_t count = lines_of(c, &lines);
+    uint32_t count = command_lines(c, &lines);
     lines_sum(lines, count, out);
-    sort(out);
 }
 
 /* The same as hash_body for the body that has the sorted lines instead of its own. An author, if there is
@@ -125,9 +112,13 @@ static uint64_t hash_sorted(const struct engine *e, const struct command *c,
 {
     struct line_sums sorted;
     sorted_lines(c, &sorted);
+    if (sorted.second_price != 0) { /* it must not pass for a retry of a valid request */
+        return hash_body(e, c, c->body_size);
+    }
     struct str last = lines[count - 1].sku, by = command_by(c);
     const uint8_t *begin = (const uint8_t *)lines[0].sku.ptr - 2; /* their count, and a length */
     const uint8_t *behind = (const uint8_t *)last.ptr + last.len + sizeof lines->quantity;
+    behind += lines[count - 1].has_price ? sizeof lines->unit_price : 0;
     const uint8_t *end = c->body + c->body_size - (by.len > 0 ? 1 + by.len : 0);
 
     uint8_t body[COMMAND_SIZE_MAX];
@@ -135,8 +126,12 @@ static uint64_t hash_sorted(const struct engine *e, const struct command *c,
     writer_bytes(&w, c->body, (size_t)(begin - c->body));
     writer_u8(&w, (uint8_t)sorted.count);
     for (uint32_t i = 0; i < sorted.count; i++) {
-        writer_str8(&w, sorted.line[i].sku);
-        writer_u32(&w, sorted.line[i].quantity);
+        const struct command_line *line = &sorted.line[sorted.by_sku[i]];
+        writer_str8(&w, line->sku);
+        writer_u32(&w, line->quantity | (line->has_price ? COMMAND_LINE_HAS_PRICE : 0));
+        if (line->has_price) {
+            writer_u64(&w, (uint64_t)line->unit_price);
+        }
     }
     writer_bytes(&w, behind, (size_t)(end - behind));
     CHECK(!w.failed);
@@ -146,7 +141,7 @@ static uint64_t hash_sorted(const struct engine *e, const struct command *c,
 void fingerprint_unite_lines(const struct engine *e, struct intent *in)
 {
     const struct command_line *lines = NULL;
-    uint32_t count = lines_of(&in->command, &lines);
+    uint32_t count = command_lines(&in->command, &lines);
     if (count > 1) {
         in->fingerprint = hash_pair(&e->secret, hash_sorted(e, &in->command, lines, count),
                                     (uint64_t)in->command.kind);
@@ -166,7 +161,7 @@ void fingerprint_keep_line(const struct intent *in, struct reply *r)
         struct line_sums sorted;
         sorted_lines(&in->command, &sorted);
         uint32_t place = 0;
-        while (place < sorted.count && sorted.mention[place] != r->line) {
+        while (place < sorted.count && sorted.mention[sorted.by_sku[place]] != r->line) {
             place++;
         }
         r->line = place + 1;
@@ -179,7 +174,7 @@ void fingerprint_tell_line(const struct intent *in, uint64_t kept, struct reply 
         kept == in->fingerprint) { /* else format 1 kept it, as written */
         struct line_sums sorted;
         sorted_lines(&in->command, &sorted);
-        r->line = r->line <= sorted.count ? sorted.mention[r->line - 1] : 0;
+        r->line = r->line <= sorted.count ? sorted.mention[sorted.by_sku[r->line - 1]] : 0;
     }
 }
 

@@ -9,6 +9,9 @@ struct line_sums {
     uint32_t count;
     struct command_line line[ORDER_LINES_MAX]; /* with the units of all lines that name its SKU */
     uint32_t mention[ORDER_LINES_MAX];         /* 1-based line that names it first */
+    uint8_t by_sku[ORDER_LINES_MAX];           /* positions in `line`, sorted by SKU */
+    uint32_t
+        second_price; /* the first 1-based line that prices its SKU otherwise than an earlier one; 0: none */
 };
 
 struct hash128 idempotency_key_hash(const struct engine *e, struct str scope, struct str key);

@@ -120,7 +120,8 @@ static enum result check_sale(const struct engine *e, const struct order_request
  * answer to it, and asks again under another key, needs nothing else. It is among the newest. */
 static void name_unpaid(const struct engine *e, const struct order_request *q, struct reply *r)
 {
-    uint32_t slot = rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS) && q->member != 0
+    uint32_t slot = rule_in_force(e, RULE_REFUSALS_GIVE_DETAILS) && q->member != 0 &&
+                            !sale_is_catalogue(e, q->sale)
                         ? member_at(e, q->member)->newest_order
                         : 0;
     for (int i = 0; i < UNPAID_LOOKED_AT_MAX && slot != 0; i++, slot = order_at(e, slot)->older) {
@@ -240,6 +241,9 @@ CHECK_INLINE enum result check_user(struct engine *e, const struct order_request
     }
     if (applies(way, QUANTITIES) && check_quantities(q, r) != RESULT_OK) {
         return RESULT_QUANTITY_LIMIT;
+    }
+    if (sale_is_catalogue(e, q->sale)) {
+        return RESULT_OK; /* one user ID, such as "guest", may own all its orders */
     }
     if (applies(way, OPEN_SALE) && !is_eligible(e, q)) {
         r->detail = sale_granted_by(e, q->sale);

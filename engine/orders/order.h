@@ -10,6 +10,15 @@ struct order_line {
     int64_t unit_price;
 };
 
+/* Whether memory has room for another order of so many order lines. All orders share OFFERED_LINES_MAX × orders_max of them. */
+static inline bool order_has_room(const struct engine *e, uint32_t lines)
+{
+    uint32_t records = (lines + LINES_PER_RECORD - 1) / LINES_PER_RECORD;
+    return !slab_full(e, TABLE_ORDER) &&
+           (lines == 1 ||
+            slab_live(e, TABLE_LINES) + records < e->tables.table[TABLE_LINES].records_allowed);
+}
+
 uint32_t order_find(const struct engine *e, uint64_t id);
 /* Fills lines in order of first mention; returns how many. */
 uint32_t order_lines(const struct engine *e, const struct order *o,

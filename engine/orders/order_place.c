@@ -9,12 +9,13 @@
  * amount_max is checked here, because only the engine knows the current price. It is a maximum,
  * so that a price reduction does not fail the order.
  *
- * An order that costs nothing is paid immediately, unless its sale has free_orders_wait. Since
+ * An order that costs nothing is paid immediately, unless its sale is a catalogue or has free_orders_wait. Since
  * format 3, older clients can still confirm it with a payment of 0, or cancel it before its
  * deadline. */
 #include "engine/orders/order_place.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/cart.h"
 #include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
@@ -39,20 +40,25 @@ enum result order_request_line(struct engine *e, const struct command_line *l, u
     if (i == 0) {
         e->about.sku = sku;
     }
+    int64_t price = offer->unit_price;
+    if (sale_is_catalogue(e, q->sale) &&
+        cart_find_price(q, l, sku, i + 1, &price, r) != RESULT_OK) {
+        return RESULT_INVALID;
+    }
     uint32_t at = 0;
     while (at < q->count && q->line[at].sku != sku) {
         at++;
     }
     if (at == q->count) {
         q->count++;
-        q->line[at] = (struct order_line){sku, 0, offer->unit_price};
+        q->line[at] = (struct order_line){sku, 0, price};
         q->units_max[at] = offer->units_per_order_max;
         q->allowance[at] = offer->oversell_allowance;
         q->mention[at] = i + 1;
     }
-    q->line[at].quantity += l->quantity; /* 16 × QUANTITY_MAX fits */
+    q->line[at].quantity += l->quantity; /* at most ORDER_UNITS_MAX */
     q->units += l->quantity;
-    q->amount += offer->unit_price * (int64_t)l->quantity;
+    q->amount += price * (int64_t)l->quantity;
     return RESULT_OK;
 }
 
@@ -84,6 +90,13 @@ static enum result resolve(struct engine *e, const struct intent *in, struct ord
     e->about.sale = q->sale;
     if (sale_is_draft(e, q->sale)) {
         return refuse_not_found(r, SUBJECT_SALE);
+    }
+    if (sale_is_catalogue(e, q->sale) ||
+        command_lines_need_catalogue(c->order_place.lines, c->order_place.lines_count)) {
+        enum result refusal = cart_check(e, q->sale, c, r);
+        if (refusal != RESULT_OK) {
+            return refusal;
+        }
     }
     for (uint32_t i = 0; i < c->order_place.lines_count; i++) {
         const struct command_line *l = &c->order_place.lines[i];
@@ -120,8 +133,8 @@ enum result order_request_check_room(const struct engine *e, const struct order_
         return RESULT_BACKLOG_FULL;
     }
     enum result refusal = member_check_room(e, q->user, q->member, r);
-    return refusal == RESULT_OK && slab_full(e, TABLE_ORDER) ? refuse_capacity(r, LIMIT_ORDERS)
-                                                             : refusal;
+    return refusal == RESULT_OK && !order_has_room(e, q->count) ? refuse_capacity(r, LIMIT_ORDERS)
+                                                                : refusal;
 }
 
 enum result order_request_check(struct engine *e, const struct order_request *q, struct reply *r)
@@ -246,7 +259,7 @@ static bool needs_no_payment(const struct engine *e, const struct order_request 
 {
     bool confirmed = q->replaced == 0 || q->extras->count == 0;
     return confirmed && rule_in_force(e, RULE_FREE_ORDERS_ARE_PAID) &&
-           sale_settings_at(e, q->sale)->free_orders_wait == 0;
+           sale_settings_at(e, q->sale)->free_orders_wait == 0 && !sale_is_catalogue(e, q->sale);
 }
 
 void order_request_place(struct engine *e, const struct order_request *q, struct reply *r)

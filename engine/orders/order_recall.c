@@ -67,6 +67,11 @@ static bool resolve_lines(const struct engine *e, const struct order_view *q,
     return true;
 }
 
+static bool suits_sale(const struct engine *e, const struct order_view *q, uint32_t sale)
+{
+    return sale_is_catalogue(e, sale) ? !q->rehearsal : q->lines_count <= OFFERED_LINES_MAX;
+}
+
 /* Only a paid order is exchanged, and it gives back all its units. Otherwise the row was changed by hand. */
 static bool is_exchange_consistent(const struct engine *e, const struct order_view *q)
 {
@@ -164,8 +169,8 @@ static enum result check_room(const struct engine *e, const struct order_view *q
     if (refusal != RESULT_OK) {
         return refusal;
     }
-    bool countable = member == 0 || units <= UINT32_MAX - member_at(e, member)->units;
-    return slab_full(e, TABLE_ORDER) || !countable ? refuse_capacity(r, LIMIT_ORDERS) : RESULT_OK;
+    bool fits = order_has_room(e, q->lines_count) && member_can_count(e, member, units);
+    return fits ? RESULT_OK : refuse_capacity(r, LIMIT_ORDERS);
 }
 
 enum result order_recall(struct engine *e, const struct command *c, struct reply *r)
@@ -189,8 +194,8 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
         return RESULT_OK;
     }
     uint32_t sale = sale_find(e, q->sale);
-    if (sale == 0 || !resolve_lines(e, q, lines) || !is_exchange_consistent(e, q) ||
-        !is_successor_consistent(e, q)) {
+    if (sale == 0 || !suits_sale(e, q, sale) || !resolve_lines(e, q, lines) ||
+        !is_exchange_consistent(e, q) || !is_successor_consistent(e, q)) {
         return RESULT_INVALID;
     }
     enum result refusal = payment_check_recall(e, q);

@@ -5,7 +5,7 @@
  * the units in between, and nobody loses an order by asking for another.
  *
  *     replace      new lines; prices and checks are those of any new order. So is the deadline if the
- *                  shop asks; a buyer keeps the old one, and cannot hold units for ever
+ *                  shop asks; a buyer keeps the old one, and cannot hold units for ever. A cart's never gets shorter
  *     cancel part  the rest of the old order, at its prices and until its deadline: never refused
  *                  because of sale, stock or limits, for it only gives back
  *
@@ -125,6 +125,12 @@ enum result order_replace(struct engine *e, const struct command *c, struct repl
     struct order_request q;
     order_request_begin_instead(e, slot, &q);
     q.keeps_deadline = c->order_replace.user.len > 0;
+    if (sale_is_catalogue(e, q.sale)) {
+        int64_t new_deadline_ms =
+            e->root->time_ms + (int64_t)sale_at(e, q.sale)->payment_timeout_ms;
+        q.keeps_deadline = q.keeps_deadline || order_at(e, slot)->pay_by_ms > new_deadline_ms;
+        q.rest_of = slot; /* the prices that it keeps are in the old order's currency */
+    }
     q.price = c->order_replace.price;
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         q.texts[i] = c->order_replace.texts[i].len > 0 ? c->order_replace.texts[i] : q.texts[i];

@@ -120,7 +120,8 @@ static enum result check_room(const struct engine *e, const struct command *c,
                               struct reply *r)
 {
     int64_t events_with_refund = rule_in_force(e, RULE_PARTIAL_RETURN_HAS_EVENT) ? 4 : 3;
-    if (report->refunded > 0 && !event_room_for(e, events_with_refund)) {
+    if (report->refunded > 0 &&
+        (!event_room_for(e, events_with_refund) || !event_room_for_refund(e))) {
         return RESULT_BACKLOG_FULL;
     }
     bool needs_event =
@@ -233,7 +234,7 @@ static enum result check_and_apply(struct engine *e, const struct intent *in,
 static enum result confirm_applied(struct engine *e, const struct report *report, struct reply *r)
 {
     if (report->refunded != 0) {
-        if (!event_room_for(e, 3)) {
+        if (!event_room_for(e, 3) || !event_room_for_refund(e)) {
             return RESULT_BACKLOG_FULL;
         }
         enum result result = payment_refund_paid(e, report->order, report->refunded, r);

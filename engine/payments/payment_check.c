@@ -7,6 +7,7 @@
 #include "engine/payments/returnable.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/user.h"
 #include "engine/state/derived.h"
 
 /* Platforms tell times in whole seconds, by clocks of their own: as with signatures. */
@@ -41,7 +42,7 @@ enum result payment_check_units(struct engine *e, uint32_t slot, bool sent_in_ti
         .sale = m->sale, .user = m->user, .member = o->member, .rest_of = slot};
     q.count = order_lines(e, o, q.line);
     q.units = lines_units(q.line, q.count);
-    if (q.units > UINT32_MAX - m->units) {
+    if (!member_can_count(e, o->member, q.units)) {
         return RESULT_ORDER_LIMIT_REACHED; /* beyond what can be counted */
     }
     bool could_order = gate_is_open(e, &q);
@@ -76,6 +77,10 @@ static struct payment_outcome check_late(struct engine *e, uint32_t slot, const 
         return (struct payment_outcome){.result = RESULT_ARCHIVED};
     }
     bool accepted = units == RESULT_OK;
+    if (!accepted && c->payment.amount == 0 && order_at(e, slot)->status == ORDER_EXPIRED &&
+        sale_is_catalogue(e, order_sale(e, slot))) {
+        return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE}; /* no refund is due */
+    }
     return (struct payment_outcome){.accepted = accepted, .forgiven = sent_in_time || accepted};
 }
 

@@ -40,6 +40,16 @@ static uint32_t units_staying(const struct engine *e, const struct order_request
     return 0;
 }
 
+/* A catalogue knows no other price than that of the order line. */
+static int64_t price_today(const struct engine *e, uint32_t sale, const struct order_line *l)
+{
+    if (sale_is_catalogue(e, sale)) {
+        return l->unit_price;
+    }
+    const struct offer *offer = sale_offer(e, sale, l->sku);
+    return offer != NULL ? offer->unit_price : 0;
+}
+
 /* The units of one of the two orders that do not stay. */
 struct side {
     uint32_t units;
@@ -59,7 +69,7 @@ static struct side sum_side(const struct engine *e, const struct order_request *
         uint32_t units = l->quantity - units_staying(e, q, l->sku);
         side.units += units;
         side.price += l->unit_price * (int64_t)units;
-        side.price_today += offer != NULL ? offer->unit_price * (int64_t)units : 0;
+        side.price_today += price_today(e, q->sale, l) * (int64_t)units;
         side.is_on_offer = side.is_on_offer && (offer != NULL || units == 0);
         for (uint32_t i = 0; units > 0 && i < sku_parts_count(e, l->sku); i++) {
             int64_t pack_size = sku_part(e, l->sku, i).quantity;
@@ -116,8 +126,7 @@ static void take_over_prices(const struct engine *e, struct order_request *q, st
     q->amount = 0;
     for (struct order_line *l = q->line; l < q->line + q->count; l++) {
         if (units_staying(e, q, l->sku) == 0) {
-            wide price =
-                (wide)sale_offer(e, q->sale, l->sku)->unit_price * given.price / taken.price_today;
+            wide price = (wide)price_today(e, q->sale, l) * given.price / taken.price_today;
             l->unit_price = price < UNIT_PRICE_MAX ? (int64_t)price : UNIT_PRICE_MAX;
         }
         q->amount += l->unit_price * (int64_t)l->quantity;

@@ -18,6 +18,7 @@
 #include "engine/refunds/order_exchange.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/cart.h"
 #include "engine/orders/demand.h"
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/order_archive.h"
@@ -106,18 +107,26 @@ static enum result find_orders(struct engine *e, struct exchange *x, struct repl
 /* A SKU that the order holds keeps its price and needs no offer, unless more of it is wanted. If the sale has changed its
  * currency since, it offers nothing for this order. */
 static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
-                            uint32_t quantity, uint32_t mention, struct reply *r)
+                            const struct command_line *wanted, uint32_t mention, struct reply *r)
 {
+    uint32_t quantity = wanted->quantity;
+    bool is_cart = sale_is_catalogue(e, q->sale);
     const struct order_line *held = sku != 0 ? order_request_held(q, sku) : NULL;
     const struct offer *offer = sku != 0 ? sale_offer(e, q->sale, sku) : NULL;
     bool has_them = held != NULL && quantity <= held->quantity;
-    if (!has_them && (offer == NULL || !order_has_sale_currency(e, q->replaced))) {
+    if (!has_them && (offer == NULL || (!is_cart && !order_has_sale_currency(e, q->replaced)))) {
         r->line = mention;
         return refuse_not_found(r, SUBJECT_SKU);
     }
+    int64_t price = has_them ? held->unit_price : offer->unit_price;
+    if (is_cart && cart_find_price(q, wanted, sku, mention, &price, r) != RESULT_OK) {
+        return RESULT_INVALID;
+    }
+    if (is_cart && held != NULL && price != held->unit_price) {
+        return refuse_invalid(r, INVALID_PRICE_IS_FIXED, mention);
+    }
     uint32_t at = q->count++;
-    q->line[at] =
-        (struct order_line){sku, quantity, has_them ? held->unit_price : offer->unit_price};
+    q->line[at] = (struct order_line){sku, quantity, price};
     q->units_max[at] = has_them ? quantity : offer->units_per_order_max;
     q->allowance[at] = offer != NULL ? offer->oversell_allowance : 0;
     q->mention[at] = mention;
@@ -135,12 +144,13 @@ static enum result add_lines(struct engine *e, struct exchange *x, struct reply 
     lines_sum(c->order_exchange.lines, c->order_exchange.lines_count, &wanted);
     for (uint32_t i = 0; refusal == RESULT_OK && i < wanted.count; i++) {
         struct str id = wanted.line[i].sku;
-        refusal = add_line(e, q, sku_find(e, id, hash_str(&e->secret, id)), wanted.line[i].quantity,
+        refusal = add_line(e, q, sku_find(e, id, hash_str(&e->secret, id)), &wanted.line[i],
                            wanted.mention[i], r);
     }
     for (uint32_t i = 0; wanted.count == 0 && i < q->held_count; i++) {
         if (q->held[i].quantity > 0) {
-            CHECK(add_line(e, q, q->held[i].sku, q->held[i].quantity, 0, r) == RESULT_OK);
+            const struct command_line same = {.quantity = q->held[i].quantity};
+            CHECK(add_line(e, q, q->held[i].sku, &same, 0, r) == RESULT_OK);
         }
     }
     return refusal;

@@ -28,6 +28,7 @@
 #include "engine/refunds/order_restock.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/stock.h"
+#include "engine/sales/user.h"
 #include "engine/state/derived.h"
 
 void order_consume_units(struct engine *e, uint32_t sku, int64_t units, struct stock_entry entry)
@@ -105,8 +106,9 @@ void event_describe_refund(struct engine *e, uint32_t slot, const struct plan *p
     v->total_amount = o->amount - p->amount_left + p->amount;
     v->lines_count = p->count;
     for (uint32_t i = 0; i < p->count; i++) {
-        v->line[i].quantity = paid ? (int32_t)p->units[i] : 0;
-        v->line[i].total_quantity = ordered[i].quantity - p->left[i].quantity + p->units[i];
+        struct refunded_line *line = event_edit_refunded_line(e, i);
+        line->quantity = paid ? (int32_t)p->units[i] : 0;
+        line->total_quantity = ordered[i].quantity - p->left[i].quantity + p->units[i];
     }
 }
 
@@ -175,8 +177,8 @@ static void plan_restored(const struct engine *e, uint32_t slot, struct plan *p,
     const struct order *o = order_at(e, slot);
     plan_rest(e, slot, p);
     plan_demand(e, p, d);
-    bool restores = (o->marks & ORDER_UNITS_CONSUMED) != 0 &&
-                    plan_units(p) <= UINT32_MAX - member_at(e, o->member)->units;
+    bool restores =
+        (o->marks & ORDER_UNITS_CONSUMED) != 0 && member_can_count(e, o->member, plan_units(p));
     for (uint32_t i = 0; i < d->count; i++) {
         restores = restores && sku_at(e, d->item[i].sku)->received <= STOCK_MAX - d->item[i].held;
     }
@@ -234,7 +236,7 @@ static void regain(struct engine *e, uint32_t slot, int64_t amount, const struct
     event_set_by(e, c);
     event_describe_refund(e, slot, &p, false);
     for (uint32_t i = 0; i < restored.count; i++) {
-        event_refund_edit(e, event_newest(e))->line[i].quantity = -(int32_t)restored.units[i];
+        event_edit_refunded_line(e, i)->quantity = -(int32_t)restored.units[i];
     }
 }
 

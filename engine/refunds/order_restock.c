@@ -28,7 +28,7 @@ void order_units_missing(const struct engine *e, const struct order_line *lines,
         for (uint32_t k = 0; k < sku_parts_count(e, lines[i].sku); k++) {
             struct stock_part p = sku_part(e, lines[i].sku, k);
             int64_t left = sku_more_at(e, p.sku)->missing;
-            for (uint32_t earlier = 0; earlier < i; earlier++) {
+            for (uint32_t earlier = 0; earlier < i && left > 0; earlier++) {
                 left -= (int64_t)missing[earlier] * sku_part_quantity(e, lines[earlier].sku, p.sku);
             }
             int64_t incomplete = (left + p.quantity - 1) / p.quantity;

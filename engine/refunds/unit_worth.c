@@ -19,6 +19,9 @@ int64_t order_pair_paid_for(const struct engine *e, struct order_pair pair, int6
 
 int64_t order_lower_price(const struct engine *e, uint32_t slot, const struct order_line *l)
 {
+    if (sale_is_catalogue(e, order_sale(e, slot))) {
+        return l->unit_price;
+    }
     const struct offer *offer =
         order_has_sale_currency(e, slot) ? sale_offer(e, order_sale(e, slot), l->sku) : NULL;
     return offer != NULL && offer->unit_price < l->unit_price ? offer->unit_price : l->unit_price;

@@ -52,6 +52,9 @@ static uint32_t first_since_closing(const struct engine *e, uint32_t sale, const
 
 static uint32_t first_since_stop(const struct engine *e, uint32_t sale, uint32_t part)
 {
+    if (sale_is_catalogue(e, sale)) {
+        return ADDITIONS_MAX; /* all stock is meant for it */
+    }
     uint32_t first = first_since_closing(e, sale, sale_at(e, sale), part);
     return sale_offers_part(e, sale, part)
                ? first

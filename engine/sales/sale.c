@@ -134,7 +134,8 @@ const struct offer *sale_offer(const struct engine *e, uint32_t sale, uint32_t s
             return offer_at(e, sale * SALE_OFFERS_MAX + i);
         }
     }
-    return NULL;
+    static const struct offer of_catalogue = {.units_per_order_max = QUANTITY_MAX};
+    return sale_is_catalogue(e, sale) ? &of_catalogue : NULL;
 }
 
 uint32_t sale_quantity_max(const struct engine *e, uint32_t sale, uint32_t sku)
@@ -158,13 +159,16 @@ bool sale_offers_part(const struct engine *e, uint32_t sale, uint32_t part)
 
 bool sale_can_reopen(const struct engine *e, const struct sale *s)
 {
+    if (sale_is_catalogue(e, (uint32_t)(s - sale_at(e, 0)))) {
+        return true; /* it needs no per-user data */
+    }
     return rule_in_force(e, RULE_SALES_CAN_REOPEN) && s->due_ms > e->root->time_ms &&
            s->due_ms < SALE_PARKED;
 }
 
 int64_t sale_retention_end(const struct engine *e, uint32_t sale, int64_t end_ms)
 {
-    int64_t closes_ms = sale != 0 ? sale_at(e, sale)->closes_ms : 0;
+    int64_t closes_ms = sale != 0 && !sale_is_catalogue(e, sale) ? sale_at(e, sale)->closes_ms : 0;
     return (closes_ms > end_ms ? closes_ms : end_ms) + (int64_t)e->root->idempotency_retention_ms;
 }
 
@@ -175,7 +179,7 @@ void sale_count_recalled(struct engine *e, uint32_t slot)
     struct sale *s = sale_edit(e, slot);
     s->orders_in_memory++;
     e->orders_left--;
-    if (s->due_ms == SALE_RETIRED) {
+    if (s->due_ms == SALE_RETIRED && !sale_is_catalogue(e, slot)) {
         s->due_ms = SALE_PARKED;
     }
 }

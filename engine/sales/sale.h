@@ -40,7 +40,7 @@ struct command_claims sale_claims_read(const struct sale_claims *s);
 bool sale_needs_right(const struct engine *e, uint32_t sale);
 /* Who grants rights in it. Before format 3 users could always ask: GRANTED_BY_UNNAMED. */
 enum granted_by sale_granted_by(const struct engine *e, uint32_t sale);
-/* The offer of a SKU in a sale; NULL: not on offer. */
+/* The offer of a SKU in a sale; NULL: not on offer. A catalogue offers every SKU, without a price. */
 const struct offer *sale_offer(const struct engine *e, uint32_t sale, uint32_t sku);
 /* The most units of a SKU that the limits allow in one order; 0: it is not on offer. */
 uint32_t sale_quantity_max(const struct engine *e, uint32_t sale, uint32_t sku);

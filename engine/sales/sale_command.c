@@ -15,6 +15,7 @@
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/sale_history.h"
+#include "engine/sales/sale_retire.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
 #include "engine/state/offers.h"
@@ -209,6 +210,9 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
         r->version = sale_at(e, slot)->version;
         return RESULT_STALE_VERSION;
     }
+    if (slot != 0 && d->catalogue != sale_is_catalogue(e, slot)) {
+        return refuse_invalid(r, INVALID_KIND_IS_FIXED, 0);
+    }
     bool closed = slot != 0 && sale_phase_at(sale_at(e, slot), e->root->time_ms) == SALE_CLOSED &&
                   !may_go_on(e, sale_at(e, slot), d);
     if (closed || d->closes_ms <= e->root->time_ms) {
@@ -226,6 +230,10 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
     sale_terms_read(e, slot, &old); /* record 0 is empty: a new sale */
     next = old;
     define(&next, d, skus);
+    if (d->catalogue && d->opens_ms == 0) {
+        bool has_opened = slot != 0 && old.sale.opens_ms <= e->root->time_ms;
+        next.sale.opens_ms = has_opened ? old.sale.opens_ms : e->root->time_ms;
+    }
     bool changed = memcmp(&old, &next, sizeof next) != 0;
     if (old.more.rehearsal != next.more.rehearsal &&
         (old.sale.orders_placed > 0 || old.sale.eligibilities_granted > 0)) {
@@ -254,9 +262,7 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
     }
     write_terms(e, slot, &old, &next);
     if (changed) {
-        struct sale *s = sale_edit(e, slot);
-        s->due_ms = sale_retention_end(e, slot, 0);
-        due_heap_put(&e->sale_ends, slot, s->due_ms);
+        sale_schedule_retirement(e, slot);
         sale_note_change(e, slot, &old, c, d->by);
     }
     sale_reply(e, sale_at(e, slot), r);

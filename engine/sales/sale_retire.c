@@ -1,7 +1,9 @@
 /* Retires the members of a sale, one at a time, when closes_ms and the retention period have passed.
  *
  * Each step takes the first member off the sale's chain. Since format 7, a member that still has an order in memory is only
- * detached, and returns to the chain when its last order leaves. A trickle of refunds thus keeps only its own buyers in memory. */
+ * detached, and returns to the chain when its last order leaves. A trickle of refunds thus keeps only its own buyers in memory.
+ *
+ * The members of a catalogue are detached from the start, and each leaves with its last order. */
 #include "engine/sales/sale_retire.h"
 
 #include "engine/event_queue.h"
@@ -44,6 +46,15 @@ static void set_due(struct engine *e, uint32_t slot, int64_t due_ms)
     }
 }
 
+void sale_schedule_retirement(struct engine *e, uint32_t sale)
+{
+    if (sale_is_catalogue(e, sale)) {
+        sale_edit(e, sale)->due_ms = SALE_RETIRED;
+    } else {
+        set_due(e, sale, sale_retention_end(e, sale, 0));
+    }
+}
+
 void sale_retire_step(struct engine *e, uint32_t slot)
 {
     const struct sale *s = sale_at(e, slot);
@@ -74,6 +85,10 @@ void sale_note_order_left(struct engine *e, uint32_t member)
     struct sale *s = sale_edit(e, m->sale);
     s->orders_in_memory--;
     e->orders_left++;
+    if (m->newest_order == 0 && sale_is_catalogue(e, m->sale)) {
+        member_remove(e, member);
+        return;
+    }
     if ((m->flags & MEMBER_DETACHED) != 0 && m->newest_order == 0) {
         member_edit(e, member)->flags &= ~(uint32_t)MEMBER_DETACHED;
         member_edit(e, member)->sale_next = s->members;

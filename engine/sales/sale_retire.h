@@ -10,5 +10,7 @@ void sale_retire_step(struct engine *e, uint32_t sale);
 void member_remove(struct engine *e, uint32_t member);
 /* An order of the member has left memory, so the member and its sale may be ready to retire. */
 void sale_note_order_left(struct engine *e, uint32_t member);
+/* The sale is new, or has a new definition. */
+void sale_schedule_retirement(struct engine *e, uint32_t sale);
 
 #endif

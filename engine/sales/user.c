@@ -67,6 +67,12 @@ enum result member_check_room(const struct engine *e, uint32_t user, uint32_t me
                                                      : RESULT_OK;
 }
 
+bool member_can_count(const struct engine *e, uint32_t member, uint32_t units)
+{
+    const struct member *m = member_at(e, member);
+    return units <= UINT32_MAX - m->units || sale_is_catalogue(e, m->sale);
+}
+
 uint32_t member_add(struct engine *e, uint32_t sale, uint32_t *known, struct str id, uint64_t hash)
 {
     uint32_t user = *known = *known != 0 ? *known : user_add(e, id, hash);
@@ -77,9 +83,13 @@ uint32_t member_add(struct engine *e, uint32_t sale, uint32_t *known, struct str
     struct user *u = user_edit(e, user);
     m->user_next = u->members;
     u->members = slot;
-    struct sale *s = sale_edit(e, sale);
-    m->sale_next = s->members;
-    s->members = slot;
+    if (sale_is_catalogue(e, sale)) {
+        m->flags = MEMBER_DETACHED;
+    } else {
+        struct sale *s = sale_edit(e, sale);
+        m->sale_next = s->members;
+        s->members = slot;
+    }
     map_insert(&e->members, hash_pair(&e->secret, sale, user), slot);
     return slot;
 }

@@ -14,22 +14,22 @@
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
 
-static bool is_counted(const struct engine *e)
+static bool is_counted(const struct engine *e, uint32_t sale)
 {
-    return rule_in_force(e, RULE_LIMITS_OUTLAST_RETENTION);
+    return rule_in_force(e, RULE_LIMITS_OUTLAST_RETENTION) && !sale_is_catalogue(e, sale);
 }
 
 const struct member_past *user_past_find(const struct engine *e, uint32_t sale, uint32_t member)
 {
     const struct member_past *past = member_past_at(e, member); /* record 0 is empty */
-    bool is_known = past->is_complete != 0 || !is_counted(e) || !has_database(e) ||
+    bool is_known = past->is_complete != 0 || !is_counted(e, sale) || !has_database(e) ||
                     sale_orders_left(e, sale) == 0;
     return is_known ? past : NULL;
 }
 
 void user_past_add_order(struct engine *e, uint32_t member, uint32_t units)
 {
-    if (is_counted(e)) {
+    if (is_counted(e, member_at(e, member)->sale)) {
         struct member_past *past = member_past_edit(e, member);
         past->moved_index = e->root->index;
         past->orders++;
@@ -39,7 +39,7 @@ void user_past_add_order(struct engine *e, uint32_t member, uint32_t units)
 
 void user_past_reset(struct engine *e, uint32_t member)
 {
-    if (is_counted(e)) {
+    if (is_counted(e, member_at(e, member)->sale)) {
         *member_past_edit(e, member) = (struct member_past){.moved_index = e->root->index};
     }
 }

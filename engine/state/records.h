@@ -301,8 +301,9 @@ struct member {
     uint32_t sale; /* 0: free */
     uint32_t user;
     int64_t granted_ms;
-    uint32_t orders, units; /* live or paid */
-    uint32_t newest_order;  /* of those in memory */
+    uint32_t orders,
+        units; /* live or paid; in a catalogue, nothing limits the units, and they wrap */
+    uint32_t newest_order; /* of those in memory */
     uint32_t user_next, sale_next;
     uint32_t flags;
 };
@@ -455,9 +456,9 @@ _Static_assert(sizeof(struct order_more) == 16, "no padding");
 #define WRITE_OFFS_MAX 1024
 struct write_off {
     uint64_t order; /* the record is free unless this order is in memory and refers to it */
-    uint32_t units[ORDER_LINES_MAX];
+    uint32_t units[OFFERED_LINES_MAX];
 };
-_Static_assert(sizeof(struct write_off) == 8 + 4 * ORDER_LINES_MAX, "no padding");
+_Static_assert(sizeof(struct write_off) == 8 + 4 * OFFERED_LINES_MAX, "no padding");
 
 /* What few orders have, see order_details.c. */
 struct order_details {
@@ -577,17 +578,27 @@ struct event_texts {
     uint8_t packed[sizeof(struct order_texts)];
 };
 
+struct refunded_line {
+    int32_t quantity; /* negative: they count as sold again; since format 5 */
+    uint32_t total_quantity;
+};
+
 /* Of an event that refunds a part of an order, or what earlier ones left of it. */
 struct event_refund {
     int64_t amount, total_amount; /* now; with all before */
     uint32_t lines_count;         /* 0: the event refunds an order as it was placed */
-    uint32_t unused;
-    struct {
-        int32_t quantity; /* negative: they count as sold again; since format 5 */
-        uint32_t total_quantity;
-    } line[ORDER_LINES_MAX];
+    uint32_t
+        long_refund; /* the record with the further order lines of a cart; 0: none; since format 8 */
+    struct refunded_line line[OFFERED_LINES_MAX];
 };
-_Static_assert(sizeof(struct event_refund) == 24 + 8 * ORDER_LINES_MAX, "no padding");
+_Static_assert(sizeof(struct event_refund) == 24 + 8 * OFFERED_LINES_MAX, "no padding");
+
+struct long_refund {
+    uint32_t link;
+    struct refunded_line line[ORDER_LINES_MAX - OFFERED_LINES_MAX];
+};
+_Static_assert(sizeof(struct long_refund) == 676, "no padding");
+#define LONG_REFUNDS_MAX 512
 
 /* Of an event that an API key's holder caused: whose key. */
 struct event_by {

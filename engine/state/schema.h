@@ -33,7 +33,7 @@
     SLAB( 5, USER,      user,       16, r->users_max + 1, members, 1) \
     SLAB( 6, MEMBER,    member,     16, r->eligibilities_max + 1, user, 1) \
     SLAB( 7, ORDER,     order,       8, r->orders_max + 1, member, 1) \
-    SLAB( 8, LINES,     lines,       8, r->orders_max * (ORDER_LINES_MAX / LINES_PER_RECORD) + 1, next, 1) \
+    SLAB( 8, LINES,     lines,       8, r->orders_max * (OFFERED_LINES_MAX / LINES_PER_RECORD) + 1, next, 1) \
     SLAB( 9, ANSWER,    answer,      8, r->idempotency_max + 1, detail, 1) \
     SLAB(10, LEASE,     lease,       4, r->leases_max + 1, unused, 1) \
     KEPT(11, EVENT,     event,      16, r->events_max, 1) \
@@ -89,6 +89,7 @@
     SIDE(61, SKU_ADDITIONS, sku_additions, 4, SKU, 7) \
     SIDE(62, SALE_COURSE,   sale_course,   16, SALE, 7) \
     SIDE(63, MEMBER_PAST,   member_past,   32, MEMBER, 7) \
+    SLAB(64, LONG_REFUND,   long_refund,   1, LONG_REFUNDS_MAX + 1, link, 8) \
     TEST_TABLES(KEPT, SLAB, SIDE)
 /* clang-format on */
 

@@ -135,3 +135,10 @@ enum result refuse_capacity(struct reply *r, enum engine_limit limit)
     r->detail = limit;
     return RESULT_CAPACITY;
 }
+
+enum result refuse_invalid(struct reply *r, enum invalid_request why, uint32_t line)
+{
+    r->detail = why;
+    r->line = line;
+    return RESULT_INVALID;
+}

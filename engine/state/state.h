@@ -148,6 +148,12 @@ static inline bool has_database(const struct engine *e)
     return scalars_at(e, 0)->no_database == 0;
 }
 
+/* Every other sale has an offer. This spares an order the cache line of sale_settings.catalogue. */
+static inline bool sale_is_catalogue(const struct engine *e, uint32_t sale)
+{
+    return sale_at(e, sale)->offers_count == 0;
+}
+
 /* True of every sale that is not closed, and of some that have just closed: see offers.h. */
 static inline bool sale_is_listed(const struct engine *e, uint32_t sale)
 {
@@ -191,9 +197,11 @@ struct str text_get(const struct engine *e, uint32_t reference);
 void text_drop(struct engine *e, uint32_t reference);
 
 /* Handlers of commands (stock.h, sale.h, …) return the result and fill the fields of the reply that go with it; index, time
- * and witness are filled around them. Each runs all its checks before its first change. These two set the detail of the
+ * and witness are filled around them. Each runs all its checks before its first change. These set the detail of the
  * refusals that name something, and return them. */
 enum result refuse_not_found(struct reply *r, enum reply_subject subject);
 enum result refuse_capacity(struct reply *r, enum engine_limit limit);
+/* line: the order line at fault, counted from 1; 0: none. */
+enum result refuse_invalid(struct reply *r, enum invalid_request why, uint32_t line);
 
 #endif

@@ -58,8 +58,11 @@ static void view_refund(const struct engine *e, uint64_t sequence, struct event_
     to->amount = all ? out->order.amount : v->amount;
     to->total_amount = all ? out->order.amount : v->total_amount;
     for (uint32_t i = 0; i < out->order.lines_count; i++) {
-        to->quantity[i] = all ? (int32_t)out->order.lines[i].quantity : v->line[i].quantity;
-        to->total_quantity[i] = all ? out->order.lines[i].quantity : v->line[i].total_quantity;
+        const struct refunded_line *line =
+            i < OFFERED_LINES_MAX ? &v->line[i]
+                                  : &long_refund_at(e, v->long_refund)->line[i - OFFERED_LINES_MAX];
+        to->quantity[i] = all ? (int32_t)out->order.lines[i].quantity : line->quantity;
+        to->total_quantity[i] = all ? out->order.lines[i].quantity : line->total_quantity;
     }
 }
 

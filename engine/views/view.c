@@ -77,7 +77,7 @@ static bool shows_line_heads(const struct sale_view *s)
 static void view_offers(const struct engine *e, uint32_t slot, struct sale_view *out)
 {
     const struct sale *s = sale_at(e, slot);
-    out->sold_out = true;
+    out->sold_out = !sale_is_catalogue(e, slot);
     out->offers_count = s->offers_count;
     for (uint32_t i = 0; i < s->offers_count; i++) {
         const struct offer *o = offer_at(e, slot * SALE_OFFERS_MAX + i);

@@ -48,7 +48,12 @@ static inline uint64_t command_if_definition(uint64_t if_version)
 struct command_line {
     struct str sku;
     uint32_t quantity; /* 1..QUANTITY_MAX */
+    /* Since format 8, to place, replace or exchange an order of a catalogue sale. */
+    bool has_price;
+    int64_t unit_price; /* 0..UNIT_PRICE_MAX; 0 without has_price */
 };
+/* A bit of the encoded quantity: the price follows. */
+#define COMMAND_LINE_HAS_PRICE (1u << 31)
 
 /* What the buyer has agreed to pay for an order. */
 struct command_price {
@@ -351,6 +356,20 @@ void command_set_by(struct command *c, struct str by);
 struct str command_about(const struct command *c);
 struct str command_reason(const struct command *c);
 int64_t command_number(const struct command *c);
+
+/* The order lines that the command names. Returns their number, which is 0 for most kinds. */
+uint32_t command_lines(const struct command *c, const struct command_line **lines);
+
+/* Whether only a catalogue sale accepts these order lines. */
+static inline bool command_lines_need_catalogue(const struct command_line *lines, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (i == OFFERED_LINES_MAX || lines[i].has_price) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* Whether a refund names both its units and its money, which needs format 6. */
 static inline bool command_refund_states_both(const struct command *c)

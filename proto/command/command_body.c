@@ -5,6 +5,7 @@
  *   place of the price, and a description uses the highest bits of its mask of texts.
  * - A payment report, a SKU and a recalled order: the fields of formats 5 and 6 follow without a
  *   mask. An older program stops at the format raise before it reads one.
+ * - The price of an order line: by the highest bit of its quantity.
  * - A sale: see command_sale.c. */
 #include "proto/command/command_internal.h"
 #include "proto/command/command_place.h"
@@ -139,7 +140,7 @@ static void code_order_cancel(struct codec *c, struct command *p)
     code_order(c, &p->order_cancel.order);
     code_id_or_none(c, &p->order_cancel.user);
     if (CODE_MORE(c, p->order_cancel.lines_count > 0)) {
-        code_lines(c, p->order_cancel.lines, &p->order_cancel.lines_count, 1);
+        code_lines(c, p->order_cancel.lines, &p->order_cancel.lines_count, 1, WITHOUT_PRICES);
     } else if (c->reading) {
         p->order_cancel.lines_count = 0;
     }
@@ -151,7 +152,7 @@ static void code_order_replace(struct codec *c, struct command *p)
     struct str *texts = p->order_replace.texts;
     code_order(c, &p->order_replace.order);
     code_id_or_none(c, &p->order_replace.user);
-    code_lines(c, p->order_replace.lines, &p->order_replace.lines_count, 1);
+    code_lines(c, p->order_replace.lines, &p->order_replace.lines_count, 1, WITH_PRICES);
     for (int i = 0; c->reading && i < ORDER_TEXT_COUNT; i++) {
         texts[i] = no_text;
     }
@@ -214,7 +215,7 @@ static void code_order_exchange(struct codec *c, struct command *p)
     code_id_or_none(c, &p->order_exchange.user);
     code_flag(c, &p->order_exchange.waive_difference);
     code_flag(c, &p->order_exchange.restock);
-    code_lines(c, p->order_exchange.lines, &p->order_exchange.lines_count, 0);
+    code_lines(c, p->order_exchange.lines, &p->order_exchange.lines_count, 0, WITH_PRICES);
     code_later_prose(c, &p->order_exchange.by, BY_SIZE_MAX);
     code_rule(c, p->order_exchange.lines_count > 0 || p->order_exchange.user.len > 0);
 }
@@ -254,7 +255,7 @@ static void code_order_refund(struct codec *c, struct command *p)
     code_flag(c, &p->order_refund.restock);
     code_prose(c, &p->order_refund.reason, REASON_SIZE_MAX);
     if (CODE_MORE(c, is_partial_refund(p) || p->order_refund.by.len > 0)) {
-        code_lines(c, p->order_refund.lines, &p->order_refund.lines_count, 0);
+        code_lines(c, p->order_refund.lines, &p->order_refund.lines_count, 0, WITHOUT_PRICES);
         code_refund_amount(c, p);
         code_later_prose(c, &p->order_refund.by, BY_SIZE_MAX);
         code_only_if(c, is_partial_refund(p) || p->order_refund.by.len > 0);
@@ -317,9 +318,9 @@ static void code_line_entry(struct codec *c, struct command *p)
     code_id(c, &p->line.sale);
     code_id(c, &p->line.user);
     if (p->kind == COMMAND_LINE_ENTER) {
-        code_line(c, &p->line.wish);
+        code_line(c, &p->line.wish, WITHOUT_PRICES);
     } else if (c->reading) {
-        p->line.wish = (struct command_line){no_text, 0};
+        p->line.wish = (struct command_line){.sku = no_text, .quantity = 0};
     } else {
         code_rule(c, p->line.wish.sku.len == 0);
     }

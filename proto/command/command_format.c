@@ -10,8 +10,9 @@
 enum checker { BOTH, LEADER };
 #define LENIENT_FORMAT_MAX 7u
 
-#define IS(name) (kind == COMMAND_##name)
-#define RECALLED (&c->order_recall.order)
+#define IS(name)      (kind == COMMAND_##name)
+#define RECALLED      (&c->order_recall.order)
+#define IS_CART(body) command_lines_need_catalogue((body).lines, (body).lines_count)
 
 /* A new field adds a row with BOTH, unless it is in one of the tables to which the first rows refer. */
 /* clang-format off */
@@ -26,6 +27,12 @@ enum checker { BOTH, LEADER };
     TABLE(IS(ORDER_RECALL),    BOTH,               order_texts_format(RECALLED->texts)) \
     TABLE(IS(LIMITS_RAISE),    BOTH,               limits_format(&c->limits_raise)) \
     /*    command                checker format, if it has this */ \
+    FIELD(IS(ORDER_CANCEL),      BOTH,   8, IS_CART(c->order_cancel)) \
+    FIELD(IS(ORDER_EXCHANGE),    BOTH,   8, IS_CART(c->order_exchange)) \
+    FIELD(IS(ORDER_PLACE),       BOTH,   8, IS_CART(c->order_place)) \
+    FIELD(IS(ORDER_REFUND),      BOTH,   8, IS_CART(c->order_refund)) \
+    FIELD(IS(ORDER_REPLACE),     BOTH,   8, IS_CART(c->order_replace)) \
+    FIELD(IS(ORDER_RECALL),      BOTH,   8, RECALLED->lines_count > OFFERED_LINES_MAX) \
     FIELD(IS(ORDER_DESCRIBE),    BOTH,   6, c->order_describe.sets_exchanges) \
     FIELD(IS(ORDER_RECALL),      BOTH,   6, RECALLED->status != ORDER_NONE && RECALLED->exchanges_closed) \
     FIELD(IS(ORDER_RECALL),      BOTH,   6, RECALLED->extras_version != 0) \

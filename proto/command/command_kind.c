@@ -289,3 +289,26 @@ int64_t command_number(const struct command *c)
     uint16_t at = kinds[c->kind].number;
     return at != 0 ? (int64_t)load_u64((const uint8_t *)c + at) : 0;
 }
+
+uint32_t command_lines(const struct command *c, const struct command_line **lines)
+{
+    switch ((int)c->kind) { /* an int: all others have none */
+    case COMMAND_ORDER_PLACE:
+        *lines = c->order_place.lines;
+        return c->order_place.lines_count;
+    case COMMAND_ORDER_REPLACE:
+        *lines = c->order_replace.lines;
+        return c->order_replace.lines_count;
+    case COMMAND_ORDER_EXCHANGE:
+        *lines = c->order_exchange.lines;
+        return c->order_exchange.lines_count;
+    case COMMAND_ORDER_CANCEL:
+        *lines = c->order_cancel.lines;
+        return c->order_cancel.lines_count;
+    case COMMAND_ORDER_REFUND:
+        *lines = c->order_refund.lines;
+        return c->order_refund.lines_count;
+    default:
+        return 0;
+    }
+}

@@ -11,19 +11,32 @@ enum { PLACE_OR_LINE = 1, PLACE_PRICE = 2, PLACE_TEXTS = 4, PLACE_EXTRAS = 8 };
 
 static const struct str no_text = {"", 0};
 
-CODEC_INLINE void code_line(struct codec *c, struct command_line *l)
+enum line_prices { WITHOUT_PRICES, WITH_PRICES };
+
+CODEC_INLINE void code_line(struct codec *c, struct command_line *l, enum line_prices prices)
 {
     code_id(c, &l->sku);
-    code_u32(c, &l->quantity, 1, QUANTITY_MAX);
+    uint32_t word = c->reading ? 0 : l->quantity | (l->has_price ? COMMAND_LINE_HAS_PRICE : 0);
+    code_bytes(c, &word, sizeof word);
+    if (c->reading) {
+        l->quantity = word & ~COMMAND_LINE_HAS_PRICE;
+        l->has_price = (word & COMMAND_LINE_HAS_PRICE) != 0;
+        l->unit_price = 0;
+    }
+    code_rule(c, l->quantity >= 1 && l->quantity <= QUANTITY_MAX);
+    if (l->has_price) {
+        code_rule(c, prices == WITH_PRICES);
+        code_i64(c, &l->unit_price, 0, UNIT_PRICE_MAX);
+    }
 }
 
 CODEC_INLINE void code_lines(struct codec *c, struct command_line lines[static ORDER_LINES_MAX],
-                             uint8_t *count, uint8_t min)
+                             uint8_t *count, uint8_t min, enum line_prices prices)
 {
     code_u8(c, count, min, ORDER_LINES_MAX);
     code_only_if(c, *count <= ORDER_LINES_MAX);
     for (uint32_t i = 0; !c->failed && i < *count; i++) {
-        code_line(c, &lines[i]);
+        code_line(c, &lines[i], prices);
     }
 }
 
@@ -50,7 +63,7 @@ CODEC_INLINE void code_order_place(struct codec *c, struct command *p)
     struct str *texts = p->order_place.texts;
     code_id(c, &p->order_place.sale);
     code_id(c, &p->order_place.user);
-    code_lines(c, p->order_place.lines, &p->order_place.lines_count, 1);
+    code_lines(c, p->order_place.lines, &p->order_place.lines_count, 1, WITH_PRICES);
     bool newer = CODE_MORE(c, command_place_is_newer(p)), has_mask = false;
     uint8_t mask = !c->reading && p->order_place.or_line ? PLACE_OR_LINE : 0;
     for (int i = 0; c->reading && i < ORDER_TEXT_COUNT; i++) {

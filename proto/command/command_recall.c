@@ -12,11 +12,11 @@ static int64_t code_recalled_lines(struct codec *c, struct order_view *q)
     q->lines_count = c->reading ? count : q->lines_count;
     for (uint32_t i = 0; !c->failed && i < q->lines_count; i++) {
         code_id(c, &q->lines[i].sku);
-        code_u32(c, &q->lines[i].quantity, 1, ORDER_LINES_MAX * QUANTITY_MAX);
+        code_u32(c, &q->lines[i].quantity, 1, ORDER_UNITS_MAX);
         code_i64(c, &q->lines[i].unit_price, 0, UNIT_PRICE_MAX);
         code_u32(c, &q->lines[i].refunded, 0, q->status == ORDER_PAID ? q->lines[i].quantity : 0);
         units += q->lines[i].quantity; /* a line may be the sum of several of the command's */
-        code_rule(c, units <= (uint64_t)ORDER_LINES_MAX * QUANTITY_MAX);
+        code_rule(c, units <= ORDER_UNITS_MAX);
         for (uint32_t j = 0; j < i; j++) {
             code_rule(c, !str_equal(q->lines[j].sku, q->lines[i].sku));
         }

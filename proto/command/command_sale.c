@@ -8,6 +8,7 @@
 #include "proto/command/codec.h"
 #include "proto/command/command_internal.h"
 #include "proto/format.h"
+#include "proto/record/catalogue.h"
 
 enum {
     SALE_BIT_DRAFT = 1,
@@ -142,7 +143,7 @@ static void code_later_options(struct codec *c, struct command_sale *s, uint32_t
 
 static void code_offers(struct codec *c, struct command_sale *s)
 {
-    code_u8(c, &s->offers_count, 1, SALE_OFFERS_MAX);
+    code_u8(c, &s->offers_count, 0, SALE_OFFERS_MAX);
     code_only_if(c, s->offers_count <= SALE_OFFERS_MAX);
     for (uint32_t i = 0; !c->failed && i < s->offers_count; i++) {
         struct command_offer *o = &s->offers[i];
@@ -203,6 +204,7 @@ uint32_t command_code_sale(struct codec *c, struct command_sale *s)
         code_u8(c, &s->granted_by, 0, GRANTED_BY_MAX);
     }
     code_later_options(c, s, bits);
+    code_rule(c, s->catalogue ? catalogue_foreign_option(s) == NULL : s->offers_count > 0);
     code_rule(c, (s->allocation == ALLOCATION_DRAW) == (s->draws_ms != 0) &&
                      (s->allocation == ALLOCATION_DRAW) == (s->draw_source.len > 0));
     code_only_if(c, (bits & (SALE_BITS_END - 1u)) == sale_bits(s));

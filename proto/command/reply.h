@@ -30,6 +30,21 @@ enum reply_subject {
 };
 const char *reply_subject_name(uint32_t subject); /* "sku"; NULL: it has no name of its own */
 
+/* The detail of RESULT_INVALID, since format 8. An answer that has one is not kept under the idempotency key. */
+enum invalid_request {
+    INVALID_TOO_MANY_LINES = 1,    /* more than OFFERED_LINES_MAX, and the sale is no catalogue */
+    INVALID_TOO_MANY_UNITS = 2,    /* more than ORDER_UNITS_MAX */
+    INVALID_PRICE_NOT_ALLOWED = 3, /* the sale is no catalogue */
+    INVALID_SECOND_PRICE = 4,      /* an earlier order line prices the SKU otherwise */
+    INVALID_PRICE_MISSING = 5,     /* of a SKU that is new in a priced order */
+    INVALID_PRICE_IS_FIXED = 6, /* an exchange names another price for a SKU that the order holds */
+    INVALID_IN_CATALOGUE = 7,   /* it has no page, eligibility or waiting line */
+    INVALID_KIND_IS_FIXED = 8,  /* a sale cannot become a catalogue, or cease to be one */
+};
+
+/* The detail of RESULT_FORBIDDEN; 0: the order belongs to another user. */
+enum { FORBIDDEN_CATALOGUE = 1 };
+
 /* The detail of RESULT_ORDER_NOT_EXCHANGEABLE; 0: the order's status says why. */
 enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
 

@@ -9,6 +9,7 @@
 
 #include <stdio.h>
 
+#include "proto/record/catalogue.h"
 #include "proto/record/currency.h"
 #include "proto/record/sale_definition.h"
 #include "proto/record/sale_options.h"
@@ -67,7 +68,7 @@ static void read_over_figures(struct json_fields *f, const struct record *r)
 
 static void read_offers(struct json_fields *f, struct command_sale *s)
 {
-    json_t *offers = json_read_objects(f, "offers", 1, SALE_OFFERS_MAX);
+    json_t *offers = json_read_objects(f, "offers", s->catalogue ? 0 : 1, SALE_OFFERS_MAX);
     for (size_t i = 0; offers != NULL && !f->fault->set && i < json_array_size(offers); i++) {
         struct json_fields o = json_read_element(f, "offers", offers, i);
         struct command_offer *to = &s->offers[i];
@@ -144,7 +145,7 @@ static void read_number(struct json_fields *f, const struct sale_option *o, int6
 static void read_option(struct json_fields *f, const struct sale_option *o, const char *currency,
                         struct command_sale *s)
 {
-    int64_t number = o->initial;
+    int64_t number = s->catalogue ? catalogue_initial(o) : o->initial;
     size_t word = 0;
     bool yes = false;
     switch (o->type) {
@@ -155,7 +156,7 @@ static void read_option(struct json_fields *f, const struct sale_option *o, cons
         read_currency(f, currency, s->currency);
         return;
     case SALE_OPTION_TIME:
-        json_read_time(f, o->name, o->needed, &number);
+        json_read_time(f, o->name, o->needed && !s->catalogue, &number);
         break;
     case SALE_OPTION_NUMBER:
         read_number(f, o, &number);
@@ -193,6 +194,8 @@ static void check_draw(struct json_fields *f, const struct command_sale *s)
 void sale_document_read(struct json_fields *f, struct command_sale *s, const char *currency)
 {
     json_read_own_id(f, "id", s->id);
+    s->catalogue =
+        json_is_true(json_object_get(f->object, "catalogue")); /* the defaults depend on it */
     for (size_t i = 0; i < sale_options_count; i++) {
         read_option(f, &sale_options[i], currency, s);
     }
@@ -205,7 +208,10 @@ void sale_document_read(struct json_fields *f, struct command_sale *s, const cha
     if (f->fault->set) {
         return;
     }
-    if (s->closes_ms <= s->opens_ms) {
+    const char *foreign = catalogue_foreign_option(s);
+    if (foreign != NULL) {
+        json_fault_set(f->fault, "", foreign, "A catalogue sale cannot have this option.");
+    } else if (s->closes_ms <= s->opens_ms) {
         json_fault_set(f->fault, "", "closes_at", "A sale must close after it opens.");
     } else if ((s->eligibility_opens_ms == 0) != (s->eligibility_closes_ms == 0)) {
         json_fault_set(f->fault, "",

@@ -93,7 +93,22 @@ BY_STATUS = {
 REQUEST = (
     Problem("INVALID_REQUEST", 400, "The request is not valid",
             Says("The values conflict with each other or with the current state of the resource."),
-            result=1, result_name="INVALID",
+            result=1, result_name="INVALID", fields=(LINE,), cases={
+                "r->detail == INVALID_TOO_MANY_LINES":
+                    Says("An order of this sale can have at most 16 order lines. Only a catalogue sale allows 100."),
+                "r->detail == INVALID_TOO_MANY_UNITS": Says("An order can have at most 16,000,000 units."),
+                "r->detail == INVALID_PRICE_NOT_ALLOWED":
+                    Says("Order line {line} states a price. Only a catalogue sale accepts that."),
+                "r->detail == INVALID_SECOND_PRICE":
+                    Says("Order line {line} repeats a SKU. State the same price in all its order lines, or in none."),
+                "r->detail == INVALID_PRICE_MISSING":
+                    Says("The order has prices, so the new SKU in order line {line} needs one. State 0 if it is free."),
+                "r->detail == INVALID_PRICE_IS_FIXED":
+                    Says("The order already holds the SKU in order line {line}, and an exchange cannot change its price."),
+                "r->detail == INVALID_IN_CATALOGUE": Says("A catalogue sale has no page, eligibility or waiting line."),
+                "r->detail == INVALID_KIND_IS_FIXED":
+                    Says("Whether a sale is a catalogue cannot be changed. Choose a new ID for the other kind of sale."),
+            },
             cause="The HTTP request, its JSON or its UTF-8 is malformed. Or the request has an unknown field or query "
                   "parameter, a value of the wrong type, a number out of range, an ID with forbidden characters, or values "
                   "that contradict each other.",
@@ -117,6 +132,8 @@ REQUEST = (
             solution="Sign each attempt again with the current time and the same `webhook-id`. Check the clocks of the "
                      "sender and the gateway."),
     Problem("FORBIDDEN", 403, "The caller does not have permission", Says("The order belongs to another user."), result=4,
+            cases={"r->detail == FORBIDDEN_CATALOGUE":
+                   Says("Only API keys and staff can place or change the orders of a catalogue sale.")},
             cause="The caller's role does not permit this request, or the order or eligibility belongs to another user. If "
                   "`field` is present, the role cannot set that field.",
             solution="Use an API key with one of the [roles](http-api.md#authentication) that `detail` lists. If `detail` "

@@ -37,7 +37,7 @@ struct command_sale {
     bool reopen;                  /* of a closed sale; nothing that is kept */
     struct str by;                /* who changes it; empty: the name in the scope */
     struct command_claims claims; /* each name once */
-    uint8_t offers_count;         /* 1..SALE_OFFERS_MAX */
+    uint8_t offers_count;         /* 1..SALE_OFFERS_MAX; 0 in a catalogue */
     struct command_offer offers[SALE_OFFERS_MAX];
 };
 #define COMMAND_VERSION_ANY UINT64_MAX

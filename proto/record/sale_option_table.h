@@ -30,7 +30,9 @@
     X(TIME, buyer_exchange_until, "buyer-exchange-until", "BUYER EXCHANGE UNTIL", 5, 1, TIME_MS_MAX, \
       "until when buyers can exchange their units for others at the same price, also after the sale (default: off)") \
     X(FLAG, free_orders_wait, "free-orders-wait", "FREE ORDERS WAIT", 6, 1, 1, \
-      "an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off)")
+      "an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off)") \
+    X(FLAG, catalogue, "catalogue", "CATALOGUE", 8, 1, 1, \
+      "the sale offers every SKU at the prices that each order states, and need not end; set at creation (default: off)")
 
 /* The options of formats 1 to 3; this list is closed. They are validated in this order. Their encoding (command_sale.c),
  * their JSON output (records.c) and their flags and columns (commands_sales.c) each have a released order of their own,

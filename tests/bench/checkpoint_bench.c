@@ -118,7 +118,7 @@ static void add_order(uint64_t number, uint64_t user)
     c.key = format(key, sizeof key, "request-", number);
     c.order_place.sale = format(sale, sizeof sale, "sale-", number % SALES);
     c.order_place.lines_count = 1;
-    c.order_place.lines[0] = (struct command_line){STR_LITERAL("sku"), 1};
+    c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("sku"), .quantity = 1};
     add(&c);
 }
 

@@ -154,8 +154,8 @@ static void random_order(struct maker *m, struct batch_builder *b)
     c.order_place.sale = STR_LITERAL("S");
     c.order_place.user = str_from(user);
     c.order_place.lines_count = 1;
-    c.order_place.lines[0] =
-        (struct command_line){STR_LITERAL("A"), 1 + (uint32_t)prng_below(&m->prng, 3)};
+    c.order_place.lines[0] = (struct command_line){
+        .sku = STR_LITERAL("A"), .quantity = 1 + (uint32_t)prng_below(&m->prng, 3)};
     if (prng_one_in(&m->prng, 5)) {
         c = (struct command){.kind = COMMAND_LEASE_ACQUIRE};
         c.lease.name = c.lease.owner = str_from(user);

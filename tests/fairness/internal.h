@@ -39,7 +39,7 @@ struct holding {
         struct name sku;
         int64_t units; /* that it holds now; never 0 */
         int64_t unit_price;
-    } lines[ORDER_LINES_MAX];
+    } lines[OFFERED_LINES_MAX];
 };
 
 struct holdings {
@@ -59,7 +59,7 @@ struct taken {
         struct str pool;
         int64_t units;
         int64_t unpaid; /* by so many the pool's unpaid units have grown */
-    } items[2 * ORDER_LINES_MAX * SKU_PARTS_MAX];
+    } items[2 * OFFERED_LINES_MAX * SKU_PARTS_MAX];
 };
 
 /* Some units of one offer, which an entry or an order asks for. */

@@ -14,7 +14,7 @@ struct order_cost {
     struct {
         struct name sku;
         double cost;
-    } lines[ORDER_LINES_MAX];
+    } lines[OFFERED_LINES_MAX];
 };
 
 static int64_t price_of(const struct holding *h)

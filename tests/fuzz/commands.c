@@ -163,8 +163,8 @@ bool commands_example(unsigned i, struct command *c)
         c->order_place.sale = T("s");
         c->order_place.user = T("u1");
         c->order_place.lines_count = 2;
-        c->order_place.lines[0] = (struct command_line){T("A"), 2};
-        c->order_place.lines[1] = (struct command_line){T("A"), 1};
+        c->order_place.lines[0] = (struct command_line){.sku = T("A"), .quantity = 2};
+        c->order_place.lines[1] = (struct command_line){.sku = T("A"), .quantity = 1};
         return true;
     case 7:
         c->kind = COMMAND_PAYMENT_APPLY;
@@ -306,7 +306,7 @@ bool commands_example(unsigned i, struct command *c)
         c->key = T("p1");
         c->order_replace.order = order;
         c->order_replace.lines_count = 1;
-        c->order_replace.lines[0] = (struct command_line){T("B"), 1};
+        c->order_replace.lines[0] = (struct command_line){.sku = T("B"), .quantity = 1};
         c->order_replace.reference = T("cart/18");
         return true;
     case 30:
@@ -331,7 +331,7 @@ bool commands_example(unsigned i, struct command *c)
         c->kind = COMMAND_LINE_ENTER;
         c->line.sale = T("s");
         c->line.user = T("u2");
-        c->line.wish = (struct command_line){T("A"), 2};
+        c->line.wish = (struct command_line){.sku = T("A"), .quantity = 2};
         return true;
     case 34:
         c->kind = COMMAND_LINE_LEAVE;
@@ -363,7 +363,7 @@ bool commands_example(unsigned i, struct command *c)
         c->claims_version = 7;
         c->line.sale = T("s");
         c->line.user = T("u1");
-        c->line.wish = (struct command_line){T("A"), 1};
+        c->line.wish = (struct command_line){.sku = T("A"), .quantity = 1};
         return true;
     case 39:
         c->kind = COMMAND_PAYMENT_REFUNDED;

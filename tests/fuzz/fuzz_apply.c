@@ -37,8 +37,8 @@
 #define X64 "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
 
 /* There are enough SKUs to fill an order. */
-static const char *const skus[ORDER_LINES_MAX] = {"A", "B", X64, "D", "E", "F", "G", "H",
-                                                  "I", "J", "K", "L", "M", "N", "O", "shoe/ann"};
+static const char *const skus[OFFERED_LINES_MAX] = {"A", "B", X64, "D", "E", "F", "G", "H",
+                                                    "I", "J", "K", "L", "M", "N", "O", "shoe/ann"};
 static const char *const kits[] = {"K1", "K2"};
 static const char *const sales[] = {"s", "t", "drop/ann", X64};
 static const char *const users[] = {"ann", "bob", "u1", "u2"};
@@ -49,7 +49,7 @@ static const struct generator_population population = {
     .sales = GENERATOR_NAMES(sales),
     .users = GENERATOR_NAMES(users),
     .skus_usual = 3,
-    .lines_max = ORDER_LINES_MAX,
+    .lines_max = OFFERED_LINES_MAX,
     .order_texts = ORDER_TEXT_COUNT,
     .text_size_max = UINT32_MAX,
     .delivery_max = 12,

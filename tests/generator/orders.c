@@ -294,7 +294,7 @@ static void rephrase_lines(struct generator *g, struct command_line *lines, uint
     const struct command_line line = lines[from];
     lines[from] = lines[to];
     lines[to] = line;
-    if (line.quantity > 1 && *count < ORDER_LINES_MAX && one_in(g, 2)) {
+    if (line.quantity > 1 && *count < OFFERED_LINES_MAX && one_in(g, 2)) {
         lines[to].quantity--;
         lines[(*count)++] = (struct command_line){.sku = line.sku, .quantity = 1};
     }

@@ -21,7 +21,7 @@ static void make_offers(struct generator *g, struct command_sale *d)
     const struct generator_population *p = &g->population;
     /* The name of a sale mostly decides its first SKU, so that a change keeps most offers. */
     uint32_t first = one_in(g, 3) ? below(g, p->skus_usual) : (uint8_t)d->id.ptr[d->id.len - 1];
-    bool fills_order = p->skus.count >= ORDER_LINES_MAX && one_in(g, 2);
+    bool fills_order = p->skus.count >= OFFERED_LINES_MAX && one_in(g, 2);
     uint32_t count = fills_order ? p->skus.count : 1 + below(g, 4);
     for (uint32_t i = 0; i < count; i++) {
         struct str sku = str_from(p->skus.items[(first % p->skus_usual + i) % p->skus.count]);

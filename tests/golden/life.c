@@ -91,12 +91,13 @@ uint64_t life_place_order(struct life *l, struct str user, uint32_t quantity)
     c.order_place.sale = l->sale.id;
     c.order_place.user = user;
     c.order_place.lines_count = 1;
-    c.order_place.lines[0] = (struct command_line){str_from(sales_skus[0]), quantity};
+    c.order_place.lines[0] =
+        (struct command_line){.sku = str_from(sales_skus[0]), .quantity = quantity};
     if (one_in(l, 6)) { /* all that is on offer, and the first once more */
         for (uint32_t i = 1; i <= l->sale.offers_count; i++) {
             const char *sku = sales_skus[i % l->sale.offers_count];
-            c.order_place.lines[c.order_place.lines_count++] =
-                (struct command_line){str_from(sku), one_in(l, 2) ? 1 : 1 + below(l, 4)};
+            c.order_place.lines[c.order_place.lines_count++] = (struct command_line){
+                .sku = str_from(sku), .quantity = one_in(l, 2) ? 1 : 1 + below(l, 4)};
         }
     }
     struct reply r = life_submit(l, &c);

@@ -12,7 +12,7 @@ static const char *const others[] = {"b", "c", "d"};
 static struct command_line some_line(struct life *l, uint32_t units)
 {
     uint32_t offer = one_in(l, 4) ? below(l, l->sale.offers_count) : 0;
-    return (struct command_line){str_from(sales_skus[offer]), units};
+    return (struct command_line){.sku = str_from(sales_skus[offer]), .quantity = units};
 }
 
 /* Asks for units, with whatever the caller has set besides. */

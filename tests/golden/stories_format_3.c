@@ -200,7 +200,7 @@ static void story_texts(struct life *l)
     place.order_place.sale = l->sale.id;
     place.order_place.user = l->user;
     place.order_place.lines_count = 1;
-    place.order_place.lines[0] = (struct command_line){l->sale.offers[0].sku, 1};
+    place.order_place.lines[0] = (struct command_line){.sku = l->sale.offers[0].sku, .quantity = 1};
     place.order_place.reference = str_from(one_in(l, 2) ? "cart 4" : "");
     place.order_place.note = str_from(some_note(l));
     place.order_place.price.agreed = one_in(l, 2);

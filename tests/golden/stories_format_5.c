@@ -73,7 +73,7 @@ static uint64_t place(struct life *l, struct str user, struct command_line line,
 /* One or two units of the first SKU. */
 static uint64_t place_first(struct life *l, bool with_extras)
 {
-    struct command_line line = {str_from(sales_skus[0]), 1};
+    struct command_line line = {.sku = str_from(sales_skus[0]), .quantity = 1};
     line.quantity += l->sale.offers[0].units_per_order_max > 1 ? below(l, 2) : 0;
     if (life_available(l) < line.quantity) {
         life_adjust_stock(l, sales_skus[0], line.quantity - life_available(l));
@@ -119,7 +119,7 @@ static void refund_unit(struct life *l, uint64_t order)
     struct order_view v = order_of(l, order);
     struct command c = {COMMAND_ORDER_REFUND,
                         .order_refund = {order, one_in(l, 2), .lines_count = 1}};
-    c.order_refund.lines[0] = (struct command_line){str_from(sales_skus[0]), 1};
+    c.order_refund.lines[0] = (struct command_line){.sku = str_from(sales_skus[0]), .quantity = 1};
     for (uint32_t i = 0; v.lines_count > 0 && i < l->sale.offers_count; i++) {
         if (str_equal(l->sale.offers[i].sku, v.lines[0].sku)) { /* a text that stays valid */
             c.order_refund.lines[0].sku = l->sale.offers[i].sku;
@@ -302,9 +302,11 @@ static void story_parts(struct life *l)
     l->sale.offers[l->sale.offers_count++] = (struct command_offer){T("kit"), 300, 2, below(l, 2)};
     (void)life_put_sale(l);
     life_adjust_stock(l, sales_skus[0], (int64_t)below(l, 6) - before);
-    uint64_t kit = place(l, l->user, (struct command_line){T("kit"), 1 + below(l, 2)}, false);
-    uint64_t pack = place(l, somebody(l), (struct command_line){T("pack"), 1}, false);
-    uint64_t single = place(l, somebody(l), (struct command_line){a, 1}, false);
+    uint64_t kit = place(
+        l, l->user, (struct command_line){.sku = T("kit"), .quantity = 1 + below(l, 2)}, false);
+    uint64_t pack =
+        place(l, somebody(l), (struct command_line){.sku = T("pack"), .quantity = 1}, false);
+    uint64_t single = place(l, somebody(l), (struct command_line){.sku = a, .quantity = 1}, false);
     enter(l, somebody(l), one_in(l, 4) ? T("kit") : T("pack"), 1);
     life_wait_for_deadline(l, one_in(l, 4) ? kit : 0);
     (void)pay(l, kit);

@@ -215,7 +215,7 @@ static void read_line(struct scenario *s, struct command *c)
     c->line.sale = str_from(word_at(s, 1));
     c->line.user = str_from(word_at(s, 2));
     if (c->kind == COMMAND_LINE_ENTER) {
-        struct command_line wishes[ORDER_LINES_MAX] = {{{"", 0}, 0}};
+        struct command_line wishes[ORDER_LINES_MAX] = {{.sku = {"", 0}}};
         read_lines(s, 3, wishes);
         c->line.wish = wishes[0];
     }

@@ -118,7 +118,7 @@ static bool take_lines(struct cursor *c, struct command_order *out)
             return false;
         }
         struct command_line *line = &out->lines[out->lines_count++];
-        *line = (struct command_line){{NULL, 0}, 0};
+        *line = (struct command_line){.sku = {NULL, 0}, .quantity = 0};
         if (!take_line(c, line)) {
             return false;
         }
@@ -185,6 +185,7 @@ void json_read_lines(struct json_fields *f, struct command_line lines[static ORD
     for (size_t i = 0; array != NULL && !f->fault->set && i < json_array_size(array); i++) {
         struct json_fields l = json_read_element(f, "lines", array, i);
         int64_t quantity = 0;
+        lines[i] = (struct command_line){.has_price = false};
         json_read_id(&l, "sku", true, &lines[i].sku);
         json_read_int(&l, "quantity", true, 1, QUANTITY_MAX, &quantity);
         json_read_end(&l);

@@ -63,7 +63,7 @@ struct persister_event {
     const struct sale_change_view *sale_change; /* NULL: no sale was changed */
 };
 
-#define PERSISTER_EVENT_SIZE_MAX 4096
+#define PERSISTER_EVENT_SIZE_MAX 16384
 
 /* block: PERSISTER_EVENT_SIZE_MAX bytes, 8-aligned. Returns how many of them it took, a multiple of 8. */
 size_t persister_event_write(const struct event_view *e, void *block);

@@ -286,7 +286,7 @@ static void place_one(void)
     c.order_place.sale = STR_LITERAL("S");
     c.order_place.user = str_from(user);
     c.order_place.lines_count = 1;
-    c.order_place.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
+    c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
     size_t size = command_encode(&c, o->bytes, sizeof o->bytes);
     REQUIRE(size > 0);
     REQUIRE(client_submit(client, &o->submit, o->bytes, size, uv_now(loop) + PATIENCE_MS,

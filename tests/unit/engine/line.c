@@ -211,7 +211,7 @@ static void test_draw_can_be_computed_again(void **state)
         struct command c = {.kind = COMMAND_LINE_ENTER};
         c.line.sale = STR_LITERAL("s");
         c.line.user = str_from(users[i]);
-        c.line.wish = (struct command_line){STR_LITERAL("A"), 1};
+        c.line.wish = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
         struct reply r = apply(2, &c);
         assert_int_equal(r.result, RESULT_OK);
         ids[i] = r.token;
@@ -311,7 +311,8 @@ static double cost_with_kits(uint32_t people)
         struct command c = {.kind = COMMAND_LINE_ENTER};
         c.line.sale = STR_LITERAL("s");
         c.line.user = str_from(user);
-        c.line.wish = (struct command_line){str_from(i < people / 2 ? "early" : "seat"), 1};
+        c.line.wish = (struct command_line){.sku = str_from(i < people / 2 ? "early" : "seat"),
+                                            .quantity = 1};
         assert_int_equal(apply(2, &c).result, RESULT_OK);
     }
     for (uint32_t i = 0; i < people / 2; i++) {

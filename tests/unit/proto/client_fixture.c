@@ -310,7 +310,7 @@ void encode_order(struct request *r, uint32_t number, bool keyed, uint32_t claim
     c.order_place.sale = STR_LITERAL("launch");
     c.order_place.user = STR_LITERAL("alice");
     c.order_place.lines_count = 1;
-    c.order_place.lines[0] = (struct command_line){STR_LITERAL("A"), number};
+    c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = number};
     encode_command(r, &c, number, keyed);
 }
 

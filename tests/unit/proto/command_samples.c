@@ -91,16 +91,17 @@ struct command command_sample(enum command_kind kind)
         c.order_place.sale = STR_LITERAL("sale");
         c.order_place.user = STR_LITERAL("alice");
         c.order_place.lines_count = 3;
-        c.order_place.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
-        c.order_place.lines[1] = (struct command_line){STR_LITERAL("B"), QUANTITY_MAX};
-        c.order_place.lines[2] = (struct command_line){STR_LITERAL("A"), 2};
+        c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
+        c.order_place.lines[1] =
+            (struct command_line){.sku = STR_LITERAL("B"), .quantity = QUANTITY_MAX};
+        c.order_place.lines[2] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 2};
         break;
     case COMMAND_LINE_ENTER:
     case COMMAND_LINE_LEAVE:
         c.line.sale = STR_LITERAL("sale");
         c.line.user = STR_LITERAL("alice");
         if (kind == COMMAND_LINE_ENTER) {
-            c.line.wish = (struct command_line){STR_LITERAL("A"), QUANTITY_MAX};
+            c.line.wish = (struct command_line){.sku = STR_LITERAL("A"), .quantity = QUANTITY_MAX};
         }
         break;
     case COMMAND_SALE_DRAW:
@@ -119,7 +120,7 @@ struct command command_sample(enum command_kind kind)
         c.order_replace.order = 77;
         c.order_replace.user = STR_LITERAL("alice");
         c.order_replace.lines_count = 1;
-        c.order_replace.lines[0] = (struct command_line){STR_LITERAL("A"), 2};
+        c.order_replace.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 2};
         c.order_replace.reference = STR_LITERAL("cart/17");
         break;
     case COMMAND_ORDER_EXTEND:
@@ -209,8 +210,9 @@ struct command command_sample(enum command_kind kind)
         c.order_exchange.user = STR_LITERAL("bob");
         c.order_exchange.waive_difference = true;
         c.order_exchange.lines_count = 2;
-        c.order_exchange.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
-        c.order_exchange.lines[1] = (struct command_line){STR_LITERAL("B"), QUANTITY_MAX};
+        c.order_exchange.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
+        c.order_exchange.lines[1] =
+            (struct command_line){.sku = STR_LITERAL("B"), .quantity = QUANTITY_MAX};
         break;
     case COMMAND_PAYMENT_PROGRESS:
         c.payment_progress.order = 4711;

@@ -220,7 +220,7 @@ static uint64_t place(const char *sale, const char *user)
     c.order_place.sale = str_from(sale);
     c.order_place.user = str_from(user);
     c.order_place.lines_count = 1;
-    c.order_place.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
+    c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
     struct reply r = apply(2000, &c);
     assert_int_equal(r.result, RESULT_OK);
     return r.order;

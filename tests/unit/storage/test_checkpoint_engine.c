@@ -130,8 +130,8 @@ static void random_command(struct batch_builder *b)
         c.order_place.sale = STR_LITERAL("S");
         c.order_place.user = str_from(user);
         c.order_place.lines_count = 1;
-        c.order_place.lines[0] =
-            (struct command_line){STR_LITERAL("A"), 1 + (uint32_t)prng_below(&w.prng, 3)};
+        c.order_place.lines[0] = (struct command_line){
+            .sku = STR_LITERAL("A"), .quantity = 1 + (uint32_t)prng_below(&w.prng, 3)};
         break;
     case 4:
         c.kind = COMMAND_ORDER_CANCEL;

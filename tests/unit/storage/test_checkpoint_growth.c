@@ -173,7 +173,7 @@ static void generation(int number)
         c.order_place.sale = str_from(sale);
         c.order_place.user = str_from(user);
         c.order_place.lines_count = 1;
-        c.order_place.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
+        c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
         add(&c, true);
         if (i % (ORDERS / CHECKPOINTS) == 0) {
             acknowledge();

@@ -92,7 +92,7 @@ static void make_state(void)
         c.order_place.sale = STR_LITERAL("S");
         c.order_place.user = str_from(user);
         c.order_place.lines_count = 1;
-        c.order_place.lines[0] = (struct command_line){STR_LITERAL("A"), 1};
+        c.order_place.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
         add(&b, &c, key);
     }
     c = (struct command){.kind = COMMAND_LEASE_ACQUIRE};
@@ -570,7 +570,7 @@ static void add_waiting_line(struct str sale, int64_t opens_ms, uint64_t hold_ms
     apply(c, 1000);
     c = (struct command){.kind = COMMAND_LINE_ENTER,
                          .line = {.sale = sale, .user = STR_LITERAL("ann")}};
-    c.line.wish = (struct command_line){STR_LITERAL("A"), 500};
+    c.line.wish = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 500};
     apply(c, 1000);
 }
 
