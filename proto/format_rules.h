@@ -30,6 +30,9 @@
     RULE(RESTORE_KEEPS_DECISIONS,   7, "a restore can refuse a late payment or an exchange that was accepted") \
     RULE(EVENTS_MAX_CAN_GROW,       7, "events-max cannot be raised") \
     RULE(RECALLED_ORDERS_MAKE_ROOM, 8, "old orders that were loaded from PostgreSQL can keep new orders out of a full cluster") \
+    RULE(RETENTION_FOLLOWS_CLOSING, 8, "an earlier closing time does not free the memory of a sale's finished orders sooner") \
+    RULE(CLOSED_SALE_CAN_TIGHTEN,   8, "late payments and buyers' exchanges of a closed sale cannot be ended without reopening it") \
+    RULE(SHOP_ACCEPTS_LATE_PAYMENT, 8, "the shop is not told why a late payment is refused, and cannot accept it") \
     RULE(CATALOGUE_SALES,           8, "there are no catalogue sales")
 /* clang-format on */
 

@@ -86,7 +86,9 @@ struct scalars {
     /* Restores have lost log entries between these two, and none outside; since format 6. */
     uint64_t lost_after, lost_before;
     uint64_t event_base; /* ring: a sequence number whose slot is 0; since format 7 */
-    uint64_t reserved[50];
+    /* The pass of retention.c, since format 8: its next slot, or 0; and 1 if another pass must follow. */
+    uint32_t retention_slot, retention_again;
+    uint64_t reserved[49];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 

@@ -231,6 +231,8 @@ struct command {
             struct extras extras;
             /* Since format 6, only with extras: the order's version when the checkout began; 0: not told. */
             uint64_t order_version;
+            /* Since format 8: the shop accepts it, whatever the sale's late_payment, and from the next sale's stock. */
+            bool accept_late;
             /* Not encoded, but set by the engine: the shop has changed the order's extras since that version. */
             bool is_outdated;
         } payment; /* key: the payment's id, scope "pay" */

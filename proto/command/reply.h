@@ -60,6 +60,16 @@ enum { ARCHIVED_USER = 1 /* the totals of a user are not: see engine_wanted_user
 /* The detail of RESULT_AMOUNT_MISMATCH: the payment's extras are older than those of the order. */
 enum mismatch_refusal { MISMATCH_OUTDATED = 1 };
 
+/* The detail of RESULT_OK for a payment that makes its order refund_due, since format 8. Storage values. */
+enum late_refusal {
+    LATE_REASON_UNKNOWN = 0,
+    LATE_SALE_REFUNDS = 1,  /* the sale's late_payment says so */
+    LATE_NEXT_SALE = 2,     /* the units are kept for a sale, and accept_late would take them */
+    LATE_SOLD_OUT = 3,      /* they are gone, or an entry of a waiting line comes first */
+    LATE_USER_LIMIT = 4,    /* the order would exceed a limit per user */
+    LATE_BEING_REFUNDED = 5 /* a part of the payment has been refunded */
+};
+
 /* The detail of RESULT_INVALID_PARTS. `line` is the position of the part, from 1. */
 enum parts_refusal {
     PARTS_FIXED = 1,
