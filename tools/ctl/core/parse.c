@@ -53,8 +53,9 @@ static const char too_many[] = "is given too many times";
 
 static const char *add_item(struct ctl_value *v, const char *text)
 {
-    if (v->items_count == CTL_ITEMS_MAX ||
-        (v->items_count > 0 && v->items_count == v->parameter->repeats_max)) {
+    size_t max = v->parameter->repeats_max != 0 ? v->parameter->repeats_max : CTL_ITEMS_MAX;
+    CHECK(max <= CTL_ITEMS_ROOM);
+    if (v->items_count == max) {
         return too_many;
     }
     v->items[v->items_count++] = text;

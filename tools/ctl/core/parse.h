@@ -8,7 +8,9 @@
 #include "tools/ctl/core/table.h"
 
 #define CTL_VALUES_MAX 48 /* operands and options of one command */
-#define CTL_ITEMS_MAX  64 /* repetitions of one of them, at most: SALE_OFFERS_MAX */
+#define CTL_ITEMS_MAX                                                                              \
+    64 /* repetitions of one of them, unless it has a repeats_max: SALE_OFFERS_MAX */
+#define CTL_ITEMS_ROOM 100 /* the largest repeats_max: ORDER_LINES_MAX */
 #define CTL_LISTS_SIZE 4096
 
 struct ctl_value {
@@ -19,7 +21,7 @@ struct ctl_value {
     uint64_t u64;
     int64_t i64;   /* CTL_TIME: ms since 1970, or relative to now */
     bool relative; /* CTL_TIME: i64 counts from now */
-    const char *items[CTL_ITEMS_MAX];
+    const char *items[CTL_ITEMS_ROOM];
     size_t items_count;
 };
 
