@@ -53,6 +53,8 @@ size_t engine_list_orders(const struct engine *e, struct str sale, struct str us
                           uint64_t *cursor, struct order_view *out, size_t max);
 size_t engine_list_eligibilities(const struct engine *e, struct str sale, uint64_t *cursor,
                                  struct eligibility_view *out, size_t max);
+size_t engine_list_open_catalogues(const struct engine *e, uint64_t *cursor, struct sale_view *out,
+                                   size_t max); /* also scheduled and paused ones */
 size_t engine_list_leases(const struct engine *e, uint64_t *cursor, struct lease_view *out,
                           size_t max);
 size_t engine_list_denials(const struct engine *e, uint64_t *cursor, struct denial_view *out,
@@ -173,7 +175,7 @@ struct sale_change_view {
     struct command_claims claims_before, claims_after; /* both empty: the same as before */
 };
 
-/* What one refund gives back, and all of the order up to it; lines as in the order. */
+/* What one refund gives back, and all of the order up to it. The arrays are defined for the order lines that the order has. */
 struct refund_view {
     int64_t amount, total_amount;
     int32_t quantity
@@ -189,11 +191,9 @@ struct event_view {
     uint32_t shard;           /* of the user */
     enum order_status status; /* of the order right after this event (the view below is of now) */
     uint64_t version;         /* of the order right after this event */
-    struct order_view
-        order; /* kinds 1-6, 9, 11, 14, 20 and 21; its amount, extras and links are those of then */
-    struct str sale, user; /* all kinds but those about stock, 12, 13 and 19 */
-    struct str payment;    /* its id: kinds 2, 5, 9, 12, 13, 19 */
-    int64_t amount;        /* paid: kinds 2, 5, 9, 12, 13, 19 */
+    struct str sale, user;    /* all kinds but those about stock, 12, 13 and 19 */
+    struct str payment;       /* its id: kinds 2, 5, 9, 12, 13, 19 */
+    int64_t amount;           /* paid: kinds 2, 5, 9, 12, 13, 19 */
     char currency[4];
     int64_t use_by_ms; /* kind 7: until when the right must be used; 0: no end */
     bool rehearsal;    /* kinds with an order or a right: it belongs to one */
@@ -206,8 +206,6 @@ struct event_view {
     struct stock_change_view stock; /* kinds about stock */
     struct sale_change_view
         sale_change; /* of EVENT_SALE_CHANGED, with sale, by and version (the sale's) */
-    struct refund_view
-        refund;      /* kinds 6, 11; 20, without money; 19, and 13 after a 19, without quantities */
     int64_t paid_ms; /* when the money was sent: kinds 2, 5, 9, 12, 13, 19; 0: not known */
     /* kinds 2, 5, 9, 12: id of the platform's event, if it is not that of the payment; 13: who
      * returned it */
@@ -216,6 +214,11 @@ struct event_view {
     enum payment_review review; /* kinds 9, 12, 13, 19 */
     uint64_t payment_order;     /* kinds 12, 13, 19: the order that the platform named; 0: none */
     uint64_t reported;          /* kinds 13, 19: sequence of the event that told of the payment */
+    /* These two are large, and come last so that only their beginnings need to be cleared. */
+    struct refund_view
+        refund; /* kinds 6, 11; 20, without money; 19, and 13 after a 19, without quantities */
+    struct order_view
+        order; /* kinds 1-6, 9, 11, 14, 20 and 21; its amount, extras and links are those of then */
 };
 
 /* Not yet acknowledged by every shard they concern: [first, next). */

@@ -68,6 +68,7 @@ void order_pay_free(struct engine *e, uint32_t slot)
     order_end(e, slot, ORDER_PAID);
     order_edit(e, slot)->marks |= ORDER_WAS_FREE;
     sale_edit(e, member_at(e, order_at(e, slot)->member)->sale)->orders_paid++;
+    e->stats.orders_paid++;
     event_add_order(e, EVENT_ORDER_PAID, slot);
 }
 

@@ -88,6 +88,7 @@ void payment_settle(struct engine *e, uint32_t slot, const struct command *c,
         order_set_status(e, slot, ORDER_REFUND_DUE);
     }
     sale_edit(e, e->about.sale)->orders_paid += outcome.accepted ? 1 : 0;
+    e->stats.orders_paid += outcome.accepted ? 1 : 0;
     payment_event(e, outcome.accepted ? EVENT_ORDER_PAID : EVENT_ORDER_REFUND_DUE, slot, c,
                   RESULT_OK);
     if (outcome.forgiven) {

@@ -14,6 +14,7 @@ struct engine_stats {
     uint64_t results[RESULT_MAX + 1];
     uint64_t replays, expired_reservations;
     uint64_t orders_placed; /* without those that took the place of another */
+    uint64_t orders_paid;   /* without those that an exchange created */
     int64_t expiry_lag_ms;  /* how late the last reservation ended: 0 unless more was due at once */
 };
 

@@ -401,6 +401,19 @@ size_t engine_list_unclosed_sales(const struct engine *e, uint64_t *cursor, stru
     return s.count;
 }
 
+size_t engine_list_open_catalogues(const struct engine *e, uint64_t *cursor, struct sale_view *out,
+                                   size_t max)
+{
+    struct scan s = scan_begin(e, TABLE_SALE, cursor, max);
+    while (scan_next(&s)) {
+        if (sale_is_catalogue(e, s.slot) &&
+            sale_phase_at(sale_at(e, s.slot), e->root->time_ms) != SALE_CLOSED) {
+            view_sale(e, s.slot, &out[s.count++]);
+        }
+    }
+    return s.count;
+}
+
 size_t engine_list_leases(const struct engine *e, uint64_t *cursor, struct lease_view *out,
                           size_t max)
 {

@@ -4,6 +4,7 @@
 #define PROTO_ORDER_VIEW_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/str.h"
@@ -49,5 +50,11 @@ struct order_view {
     struct line_view
         lines[ORDER_LINES_MAX]; /* one a SKU, repeats summed, in order of first mention */
 };
+
+/* The bytes of a view that hold an order with so many order lines. The rest is undefined, so that a short order costs little. */
+#define ORDER_VIEW_SIZE(count)                                                                     \
+    (offsetof(struct order_view, lines) + (count) * sizeof(struct line_view))
+_Static_assert(ORDER_VIEW_SIZE(ORDER_LINES_MAX) == sizeof(struct order_view),
+               "the order lines come last");
 
 #endif

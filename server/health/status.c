@@ -134,6 +134,8 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->stateless = m->founding_id == 0;
     m->orders = stats.orders;
     m->orders_placed = stats.orders_placed;
+    m->orders_paid = stats.orders_paid;
+    m->counts_paid = true;
     m->events_pending = stats.events;
     m->shards = engine_shards(g->engine);
     struct disk_guard_info disk;

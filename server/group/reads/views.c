@@ -171,6 +171,9 @@ static bool get_next(const struct engine *e, const Holdfast__Request *r, uint64_
     case HOLDFAST__REQUEST__BODY_LIST_SKUS:
         return engine_list_skus(e, cursor, &v->sku, 1) == 1;
     case HOLDFAST__REQUEST__BODY_LIST_SALES:
+        if (list->open_catalogues) {
+            return engine_list_open_catalogues(e, cursor, &v->sale, 1) == 1;
+        }
         if (list->skip_closed) {
             return engine_list_unclosed_sales(e, cursor, &v->sale, 1) == 1;
         }
