@@ -178,6 +178,7 @@ struct sale_change_view {
 /* What one refund gives back, and all of the order up to it. The arrays are defined for the order lines that the order has. */
 struct refund_view {
     int64_t amount, total_amount;
+    bool goodwill;
     int32_t quantity
         [ORDER_LINES_MAX]; /* negative, like the amount, for units that count as sold again */
     uint32_t total_quantity[ORDER_LINES_MAX];

@@ -33,6 +33,8 @@
     RULE(RETENTION_FOLLOWS_CLOSING, 8, "an earlier closing time does not free the memory of a sale's finished orders sooner") \
     RULE(CLOSED_SALE_CAN_TIGHTEN,   8, "late payments and buyers' exchanges of a closed sale cannot be ended without reopening it") \
     RULE(SHOP_ACCEPTS_LATE_PAYMENT, 8, "the shop is not told why a late payment is refused, and cannot accept it") \
+    RULE(REFUNDS_CAN_BE_GOODWILL,   8, "a refund cannot be marked as goodwill, and deductions from a return are not reported") \
+    RULE(STRIKES_OUTLAST_RETENTION, 8, "a payment does not remove the strike of an order that has left memory") \
     RULE(CATALOGUE_SALES,           8, "there are no catalogue sales")
 /* clang-format on */
 

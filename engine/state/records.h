@@ -88,7 +88,8 @@ struct scalars {
     uint64_t event_base; /* ring: a sequence number whose slot is 0; since format 7 */
     /* The pass of retention.c, since format 8: its next slot, or 0; and 1 if another pass must follow. */
     uint32_t retention_slot, retention_again;
-    uint64_t reserved[49];
+    uint64_t last_strike; /* the number of the newest strike: see denial.c; since format 8 */
+    uint64_t reserved[48];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 
@@ -433,7 +434,10 @@ struct event_extras {
 #define HOLD_PAYMENTS 4
 
 struct order_hold {
-    int64_t pay_by_ms; /* with ORDER_PAYMENT_PENDING: its deadline if these payments fail */
+    union {
+        int64_t pay_by_ms; /* with ORDER_PAYMENT_PENDING: its deadline if these payments fail */
+        int64_t goodwill_amount; /* with order_details.has_goodwill, which no unpaid order has */
+    };
     uint32_t payments[HOLD_PAYMENTS]; /* hashes of their ids, the oldest first; 0: none */
 };
 _Static_assert(sizeof(struct order_hold) == 24, "no padding");
@@ -471,7 +475,10 @@ struct order_details {
     uint8_t exchanges_closed; /* 1: its buyer cannot exchange it */
     uint8_t ended_unstocked;  /* 1: it is of a rehearsal, and its last refund wrote units off */
     uint16_t write_off;       /* the slot of its struct write_off, or 0 */
-    uint8_t unused[3];
+    /* Since format 8: */
+    uint8_t has_goodwill;  /* 1: see order_hold.goodwill_amount */
+    uint8_t has_strike_id; /* 1: order_payment.strike is unique in the cluster */
+    uint8_t unused;
     uint8_t reference_size;
     char reference[REFERENCE_SIZE_MAX];
 };
@@ -556,6 +563,7 @@ enum {
     EVENT_HAS_TEXTS = 4,        /* struct event_texts has those of its order */
     EVENT_HAS_EXTRAS = 8,       /* likewise struct event_extras; since format 5 */
     EVENT_PAYMENT_PENDING = 16, /* a payment for its order is under way; since format 5 */
+    EVENT_GOODWILL = 32,        /* it is a refund with that mark; since format 8 */
 };
 
 /* More of an event, in the slot of its record. */
@@ -637,8 +645,16 @@ _Static_assert(sizeof(struct order_payment) == 24, "no padding");
 
 /* Of an event about a payment. */
 struct event_payment {
-    uint64_t order;    /* of an event without an order record: as it was reported; 0: none */
-    uint64_t reported; /* payment.returned: sequence of the event that told of the payment */
+    union {
+        struct {            /* of an event without an order record */
+            uint64_t order; /* as it was reported; 0: none */
+            uint64_t
+                reported; /* payment.returned: sequence of the event that told of the payment */
+        };
+        struct { /* of any event with EVENT_HAS_DETAILS: as in struct order_view; since format 8 */
+            uint64_t goodwill_amount, strike_id;
+        };
+    };
     int64_t paid_ms;
     uint32_t note; /* id of the platform's event, if the payment has another; who returned it */
     uint32_t unreadable; /* what the platform wrote and nobody can read: a payment_note, too */

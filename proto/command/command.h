@@ -262,6 +262,7 @@ struct command {
             struct command_line lines[ORDER_LINES_MAX];
             int64_t amount; /* 0: not given */
             bool no_money;  /* the lines give back an amount of 0 */
+            bool goodwill;  /* since format 8, only with an amount and without lines */
             struct str by;  /* who refunds, for the ledger of stock; empty: the scope tells */
         } order_refund;
         struct {

@@ -104,6 +104,14 @@ enum payment_review {
 const char *payment_review_code(enum payment_review review);   /* "ORDER_LOST"; "" for none */
 const char *payment_review_advice(enum payment_review review); /* sentences; "" for none */
 
+/* The detail of a reply with a deducted_amount. Storage values. */
+enum deduction {
+    DEDUCTION_PRICE_CUT = 1,     /* earlier refunds have returned a fall of the units' price */
+    DEDUCTION_NO_MONEY_LEFT = 2, /* earlier refunds have left the order too little */
+};
+const char *deduction_code(uint32_t deduction);        /* "PRICE_CUT" */
+const char *deduction_explanation(uint32_t deduction); /* sentences */
+
 /* The answer to one command. Fields that do not apply are zero. What an HTTP body is made of
  * (everything but index, time and the stock witness) is the same at every replay. */
 struct reply {
@@ -129,7 +137,11 @@ struct reply {
      * extended or refunded, since format 2: the order that replaced it. */
     uint64_t token;
     int64_t expires_ms; /* of a lease or denial */
-    int64_t opens_ms;   /* of a sale */
+    union {
+        int64_t opens_ms; /* of a sale */
+        /* Of a refund or an exchange, since format 8: how much less it refunds than was paid for its units. */
+        int64_t deducted_amount;
+    };
     /* Stock of the first line's SKU (or the SKU of the command) right after it: the witness that
      * checkers replay. At a replay: as of now. For SOLD_OUT `available` is stored. */
     int64_t available, reserved, sold;

@@ -45,6 +45,9 @@ struct order_view {
     struct extras extras;  /* amount is the sum of the order lines and of these */
     /* The version in which the shop last changed the amounts of the extras; 0: it has not, since format 6. */
     uint64_t extras_version;
+    /* Since format 8: */
+    uint64_t goodwill_amount; /* the sum of its refunds that were marked as goodwill */
+    uint64_t strike_id;       /* of the strike that its expiry earned; 0: none, or taken back */
     uint64_t created_index, changed_index;
     uint32_t lines_count;
     struct line_view
