@@ -161,7 +161,7 @@ void make_sale(struct generator *g, struct command *c)
     make_claims(g, &d->claims);
     make_offers(g, d);
 #define CHOOSE(kind, member, flag, heading, since, min, max, about)                                \
-    if (uses(g, since, 3)) {                                                                       \
+    if ((void *)&d->member != &d->catalogue && uses(g, since, 3)) {                                \
         int64_t usual = (max) - (min) > 400 ? (min) + 400 : (max);                                 \
         d->member = (SALE_TYPE_##kind)generator_number(g, min, usual, max);                        \
     }
