@@ -604,10 +604,10 @@ struct event_refund {
 _Static_assert(sizeof(struct event_refund) == 24 + 8 * OFFERED_LINES_MAX, "no padding");
 
 struct long_refund {
-    uint32_t link;
+    uint32_t link, unused;
     struct refunded_line line[ORDER_LINES_MAX - OFFERED_LINES_MAX];
 };
-_Static_assert(sizeof(struct long_refund) == 676, "no padding");
+_Static_assert(sizeof(struct long_refund) == 680, "no padding");
 #define LONG_REFUNDS_MAX 512
 
 /* Of an event that an API key's holder caused: whose key. */
