@@ -199,7 +199,7 @@ void sale_document_read(struct json_fields *f, struct command_sale *s, const cha
     for (size_t i = 0; i < sale_options_count; i++) {
         read_option(f, &sale_options[i], currency, s);
     }
-    s->eligibility_required |= s->open_to_all_ms != 0; /* members come first until then */
+    s->eligibility_required |= s->open_to_all_ms != 0 && !s->catalogue; /* members come first */
     read_claims(f, &s->claims);
     read_offers(f, s);
     read_over_figures(f, &record_sale);

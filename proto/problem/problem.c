@@ -117,17 +117,10 @@ const char *problem_fill(const struct reply *r, const char *sentence,
 struct str problem_sku(const struct command *c, uint32_t line)
 {
     const struct command_line *lines = NULL;
-    uint32_t count = 0;
     if (c != NULL && c->kind == COMMAND_SALE_PUT && line > 0 && line <= c->sale_put.offers_count) {
         return c->sale_put.offers[line - 1].sku;
     }
-    if (c != NULL && c->kind == COMMAND_ORDER_PLACE) {
-        lines = c->order_place.lines;
-        count = c->order_place.lines_count;
-    } else if (c != NULL && c->kind == COMMAND_ORDER_REPLACE) {
-        lines = c->order_replace.lines;
-        count = c->order_replace.lines_count;
-    }
+    uint32_t count = c != NULL ? command_lines(c, &lines) : 0;
     return line > 0 && line <= count ? lines[line - 1].sku : str_from("");
 }
 

@@ -5,7 +5,7 @@
 
 #include "proto/record/currency.h"
 
-static enum ctl_exit find_currency(struct ctl *ctl, char code[static CURRENCY_SIZE + 1])
+enum ctl_exit money_find_currency(struct ctl *ctl, char code[static CURRENCY_SIZE + 1])
 {
     Holdfast__Response *response;
     bool of_order = parse_find(&ctl->arguments, "ORDER") != NULL;
@@ -28,7 +28,7 @@ enum ctl_exit money_convert(struct ctl *ctl, const char *text, const char *curre
     if (currency == NULL && parse_find(&ctl->arguments, "currency") != NULL) {
         currency = ctl_text(ctl, "currency");
     }
-    enum ctl_exit rv = currency == NULL ? find_currency(ctl, code) : CTL_OK;
+    enum ctl_exit rv = currency == NULL ? money_find_currency(ctl, code) : CTL_OK;
     if (rv != CTL_OK) {
         return rv;
     }

@@ -7,6 +7,9 @@
 
 #include "tools/ctl/core/ctl.h"
 
+/* Reads the currency of the command's order or sale from the cluster. */
+enum ctl_exit money_find_currency(struct ctl *ctl, char code[static CURRENCY_SIZE + 1]);
+
 /* Converts a text for which parse_is_decimal is true. currency: NULL for that of --currency, else of the command's order or
  * sale, which is read from the cluster. */
 enum ctl_exit money_convert(struct ctl *ctl, const char *text, const char *currency,

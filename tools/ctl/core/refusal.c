@@ -110,6 +110,11 @@ static void advise_on_closed_sale(struct ctl *ctl, const struct reply *r, const 
     const Holdfast__Sale *sale = is_read ? response->sales->items[0] : NULL;
     if (sale != NULL && sale->cannot_reopen) {
         *why = PROBLEM_SALE_IS_FINAL;
+    } else if (sale != NULL && sale->catalogue && sale->phase == SALE_CLOSED) {
+        *why = NULL;
+        *next = sale->closes_ms > r->time_ms ? "holdfastctl sale reopen SALE"
+                                             : "holdfastctl sale reopen SALE --closes "
+                                               "9999-01-01T00:00:00Z, to sell without an end";
     } else if (c != NULL && c->kind == COMMAND_SALE_PUT && c->sale_put.closes_ms <= r->time_ms) {
         *why = "This closing time has passed.";
         *next = "the same command with a later time, such as --closes +1h";

@@ -14,6 +14,7 @@
 #include "base/config/options.h"
 #include "net/link/address.h"
 #include "proto/command/command.h"
+#include "proto/format_rules.h"
 #include "proto/record/new_id.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/host_config.h"
@@ -242,6 +243,32 @@ static void say_unknown(struct ctl *ctl, struct str key)
     }
 }
 
+/* Explains a command that is unsupported because the cluster cannot have catalogue sales. CTL_OK: it needs none. */
+static enum ctl_exit explain_no_catalogues(struct ctl *ctl, const struct command *command)
+{
+    const struct command_line *lines = NULL;
+    uint32_t count = command_lines(command, &lines);
+    if (count > OFFERED_LINES_MAX) {
+        return ctl_usage(ctl,
+                         "--line is given too many times: at most %d, except in a catalogue sale",
+                         OFFERED_LINES_MAX);
+    }
+    if (command_lines_need_catalogue(lines, count)) {
+        return ctl_usage(ctl, "only a catalogue sale accepts --price");
+    }
+    if (command->kind != COMMAND_SALE_PUT || !command->sale_put.catalogue) {
+        return CTL_OK;
+    }
+    uint32_t format = rule_format(RULE_CATALOGUE_SALES);
+    ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
+    ctl_say("a catalogue sale needs data format %u, and this cluster has an older one; nothing was "
+            "changed",
+            format);
+    ctl_hint("upgrade all nodes and gateways, then: holdfastctl cluster format raise --to %u",
+             format);
+    return CTL_REFUSED;
+}
+
 /* Why a command got no reply. */
 static enum ctl_exit explain_outcome(struct ctl *ctl, enum client_outcome outcome, struct str key)
 {
@@ -349,6 +376,9 @@ enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct
     if (reply->result != RESULT_OK && reply->result != handled) {
         ctl_refused(ctl, reply, command);
     }
+    if (reply->result == RESULT_INVALID && reply->detail != 0) {
+        return CTL_USAGE; /* only the cluster knows which kind of sale the options must suit */
+    }
     return reply->result == RESULT_OK ? CTL_OK : CTL_REFUSED;
 }
 
@@ -384,6 +414,10 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
         command->key = str_from(given != NULL ? given : own_key(ctl));
     }
     enum client_outcome outcome = client_sync_submit(ctl->session, command, ctl->timeout_ms, reply);
+    rv = outcome == CLIENT_UNSUPPORTED ? explain_no_catalogues(ctl, command) : CTL_OK;
+    if (rv != CTL_OK) {
+        return rv;
+    }
     if (outcome != CLIENT_OK) {
         return explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});
     }

@@ -46,6 +46,16 @@ static enum ctl_exit check_sale(struct ctl *ctl, const Holdfast__Sale *sale, con
     if (rv != CTL_OK || response == NULL) {
         return rv;
     }
+    if (sale->catalogue) {
+        ctl_say("the cluster still needs the user's data: the user has unpaid or recently changed "
+                "orders in the catalogue sale %s; nothing was changed",
+                sale->id);
+        ctl_hint("the same command 24 h (--idempotency-retention of the nodes) after the last of "
+                 "them has ended or changed: holdfastctl order list --sale %s --user %s",
+                 shell_word(sale->id), shell_word(user));
+        ctl_free(response);
+        return CTL_REFUSED;
+    }
     char closes[CLOCK_RFC3339_SIZE];
     clock_format_rfc3339(sale->closes_ms, closes);
     bool over = sale->closes_ms <= response->time_ms;

@@ -20,6 +20,9 @@
 #define LINE_OPTION(more_flags, about) \
     {"line", CTL_TEXT, "SKU[=UNITS]", about, .flags = (more_flags) | CTL_REPEATED, \
      .repeats_max = ORDER_LINES_MAX}
+#define PRICE_OPTION(about) \
+    {"price", CTL_TEXT, "SKU=AMOUNT", "in a catalogue sale: " about "; repeatable", .flags = CTL_REPEATED, \
+     .repeats_max = ORDER_LINES_MAX}
 #define EXTRA_OPTION(about) \
     {"extra", CTL_TEXT, "LABEL=AMOUNT", about, .flags = CTL_REPEATED, .repeats_max = EXTRAS_MAX}
 /* clang-format on */
@@ -48,7 +51,7 @@ static const struct ctl_command rows[] = {
      OPERANDS(ORDER_OPERAND),
      .role = CTL_READER, .run = order_payments},
     {"order list", "list orders",
-     "Lists orders, newest first. Orders of past sales are read from PostgreSQL. If PostgreSQL\n"
+     "Lists orders, newest first. Older orders are read from PostgreSQL. If PostgreSQL\n"
      "is unavailable, the command lists the orders in the nodes' memory, reports that the list\n"
      "is incomplete and exits with status 3.",
      "holdfastctl order list --sale launch --status pending_payment\n"
@@ -69,13 +72,18 @@ static const struct ctl_command rows[] = {
      .columns = ORDER_COLUMNS TOTAL_COLUMNS ", replaced_by" HELD_COLUMN},
     {"order place", "place an order for a user",
      "Places an order and reserves its units until the payment deadline. Either all order\n"
-     "lines are reserved or the order is refused.",
+     "lines are reserved or the order is refused.\n"
+     "\n"
+     "An order can have 16 order lines, or 100 in a catalogue sale. There, --price states the\n"
+     "prices, and even an order that costs nothing must be confirmed with 'order pay'.",
      "holdfastctl order place launch --user alice --line phone-x\n"
      "holdfastctl order place launch --user alice --line phone-x=2 --idempotency-key cart-4711\n"
-     "holdfastctl order place launch --user alice --line phone-x --extra Delivery=490\n",
+     "holdfastctl order place launch --user alice --line phone-x --extra Delivery=490\n"
+     "holdfastctl order place shop --user alice --line mug=2 --price mug=12.90\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
        {"user", CTL_USER, "USER", "the buyer", .flags = CTL_REQUIRED},
        LINE_OPTION(CTL_REQUIRED, "order line: a SKU and its quantity (default: 1); repeatable"),
+       PRICE_OPTION("the price of one unit (12.90, or 1290 in minor units; default: 0)"),
        {"reference", CTL_ID, "TEXT",
         "the shop's own identifier for the order, such as a cart number"},
        {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer"},
@@ -116,10 +124,14 @@ static const struct ctl_command rows[] = {
     {"order replace", "replace an unpaid order with a new one",
      "Atomically replaces an unpaid order with a new order, which can use the units that the\n"
      "old order reserved. The new order has its own id and payment deadline. If the new order\n"
-     "is refused, the old order is unchanged.",
+     "is refused, the old order is unchanged.\n"
+     "\n"
+     "In a catalogue sale, a SKU keeps its price unless --price changes it. If the order has\n"
+     "prices, each new SKU needs one.",
      "holdfastctl order replace 00000G0008041 --line phone-x --line case=2\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(CTL_REQUIRED, "order line: a SKU and its quantity (default: 1); repeatable"),
+       PRICE_OPTION("the price of one unit (12.90, or 1290 in minor units)"),
        {"user", CTL_USER, "USER", "refuse unless the order belongs to this user"},
        {"reference", CTL_ID, "TEXT", "reference of the new order; default: same as the old order"},
        {"note", CTL_TEXT, "TEXT", "note of the new order; default: same as the old order"}),
@@ -144,6 +156,7 @@ static const struct ctl_command rows[] = {
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(0, "a SKU of the new order and its quantity (default: 1); repeatable; "
                       "list every unit that it is to have"),
+       PRICE_OPTION("the price of one unit of a new SKU; required if the order has prices"),
        {"user", CTL_USER, "USER", "hand the order to this user; default: its current owner"},
        {"waive-difference", CTL_FLAG, NULL, "accept more expensive units at no extra charge"},
        {"no-restock", CTL_FLAG, NULL,

@@ -56,6 +56,10 @@ static const struct ctl_command rows[] = {
      "currency, an opening time and a closing time. Times can be relative to the cluster's\n"
      "clock, such as now, +10s or -5m.\n"
      "\n"
+     "A catalogue sale (--catalogue, from data format 8 on) offers every SKU at the prices\n"
+     "that each order states. It requires only a currency, opens immediately and need not end.\n"
+     "It has no offers, eligibility, waiting line, strikes or limits per user.\n"
+     "\n"
      "With --file, the definition is read from a JSON file with the fields of PUT\n"
      "/v1/sales/{id}. The output of 'sale get -o json' is also accepted. Flags override the\n"
      "file.\n"
@@ -66,7 +70,8 @@ static const struct ctl_command rows[] = {
      "that the file omits are reset to their defaults.",
      "holdfastctl sale put launch --currency EUR --offer phone-x=79900,max=2 --opens now --closes +1h\n"
      "holdfastctl sale put launch --offer phone-x=699.00\n"
-     "holdfastctl sale put launch --file launch.json --expected-version 3\n",
+     "holdfastctl sale put launch --file launch.json --expected-version 3\n"
+     "holdfastctl sale put shop --catalogue --currency EUR\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
        {"file", CTL_FILE, "FILE", "read the definition from a JSON file, or - for standard input"},
        {"title", CTL_TEXT, "TEXT", "display title", .max = TITLE_SIZE_MAX},
@@ -167,7 +172,8 @@ static const struct ctl_command rows[] = {
      "apply.\n"
      "\n"
      "A sale can be reopened until the cluster discards its per-user data, by default 24 hours\n"
-     "after the sale ends. After that, choose a new ID for the next sale.",
+     "after the sale ends. After that, choose a new ID for the next sale. A catalogue sale can\n"
+     "be reopened at any time.",
      "holdfastctl sale reopen launch --closes +2h\n",
      OPERANDS(SALE_OPERAND),
      OPTIONS({"closes", CTL_TIME, "TIME", "new closing time; default: unchanged"}, EXPECTED_VERSION),

@@ -19,18 +19,79 @@ static bool parse_units(const char *text, uint32_t quantity_max, struct str *sku
     return str_is_name(*sku, ID_SIZE_MAX);
 }
 
+/* currency: empty until a decimal amount needs it, so that it is read only once. */
+static enum ctl_exit parse_price(struct ctl *ctl, const char *text,
+                                 char currency[static CURRENCY_SIZE + 1], struct str *sku,
+                                 uint64_t *price)
+{
+    const char *equals = strrchr(text, '=');
+    const char *amount = equals != NULL ? equals + 1 : "";
+    bool is_decimal = parse_is_decimal(amount);
+    if (is_decimal) {
+        enum ctl_exit rv = currency[0] == '\0' ? money_find_currency(ctl, currency) : CTL_OK;
+        rv = rv == CTL_OK ? money_convert(ctl, amount, currency, price) : rv;
+        if (rv != CTL_OK) {
+            return rv;
+        }
+    }
+    if ((!is_decimal && !str_to_u64(str_from(amount), price)) || *price > UNIT_PRICE_MAX) {
+        return ctl_usage(ctl,
+                         "'%s' for --price must be SKU=AMOUNT, with 0 to %lld minor units: "
+                         "mug=12.90 or mug=1290",
+                         text, (long long)UNIT_PRICE_MAX);
+    }
+    *sku = (struct str){text, (uint32_t)(equals - text)};
+    return CTL_OK;
+}
+
+/* A price applies to all order lines of its SKU. */
+static enum ctl_exit set_price(struct ctl *ctl, struct str sku, int64_t price,
+                               struct command_line *lines, size_t count)
+{
+    bool is_ordered = false;
+    for (struct command_line *line = lines; line < lines + count; line++) {
+        if (!str_equal(line->sku, sku)) {
+            continue;
+        }
+        if (line->has_price && line->unit_price != price) {
+            return ctl_usage(ctl, "--price gives two prices for '%.*s'", (int)sku.len, sku.ptr);
+        }
+        line->has_price = true;
+        line->unit_price = price;
+        is_ordered = true;
+    }
+    return is_ordered
+               ? CTL_OK
+               : ctl_usage(ctl, "--price names '%.*s', but no --line does", (int)sku.len, sku.ptr);
+}
+
+static enum ctl_exit read_prices(struct ctl *ctl, struct command_line *lines, size_t count)
+{
+    const struct ctl_value *prices = parse_find(&ctl->arguments, "price");
+    char currency[CURRENCY_SIZE + 1] = "";
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && prices != NULL && i < prices->items_count; i++) {
+        struct str sku = STR_LITERAL("");
+        uint64_t price = 0;
+        rv = parse_price(ctl, prices->items[i], currency, &sku, &price);
+        rv = rv == CTL_OK ? set_price(ctl, sku, (int64_t)price, lines, count) : rv;
+    }
+    return rv;
+}
+
 enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
 {
     const struct ctl_value *lines = ctl_value(ctl, "line");
     CHECK(lines->items_count <= ORDER_LINES_MAX);
     for (size_t i = 0; i < lines->items_count; i++) {
+        out[i] = (struct command_line){.has_price = false};
         if (!parse_units(lines->items[i], QUANTITY_MAX, &out[i].sku, &out[i].quantity)) {
             return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, 1 to %d units",
                              lines->items[i], QUANTITY_MAX);
         }
     }
     *count = (uint8_t)lines->items_count;
-    return CTL_OK;
+    return read_prices(ctl, out, *count);
 }
 
 enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)

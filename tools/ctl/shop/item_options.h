@@ -1,4 +1,4 @@
-/* item_options: the repeatable options whose values have two parts: --line SKU=UNITS, --part SKU=UNITS and
+/* item_options: the repeatable options whose values have two parts: --line SKU=UNITS, --price SKU=AMOUNT, --part SKU=UNITS and
  * --extra LABEL=AMOUNT. The last equals sign separates them. Texts borrow from the command line.
  *
  * The command table limits their number. Each function explains a failure before it returns it. */
@@ -8,6 +8,7 @@
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
 
+/* With their prices, if the command has --price. */
 enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count);
 enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out);
 /* A single empty value is the empty list. */

@@ -19,6 +19,7 @@
 #include "proto/record/sale_options.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/money.h"
+#include "tools/ctl/shop/sale_catalogue.h"
 
 /* What was asked for, apart from the sale as it is: objects with the fields that a sale has in JSON. */
 struct wish {
@@ -30,13 +31,19 @@ struct wish {
     bool reopen;                     /* a sale that there is, and may be closed */
 };
 
-/* What every sale needs, and how it is given. */
+/* What a sale needs, and how it is given. */
 static const struct {
     const char *field, *flag;
-} needed[] = {{"offers", "--offer SKU=PRICE"},
-              {"currency", "--currency EUR"},
-              {"opens_at", "--opens now"},
-              {"closes_at", "--closes +1h"}};
+    bool by_catalogues;
+} needed[] = {{"offers", "--offer SKU=PRICE", false},
+              {"currency", "--currency EUR", true},
+              {"opens_at", "--opens now", false},
+              {"closes_at", "--closes +1h", false}};
+
+static bool is_catalogue(const json_t *sale)
+{
+    return json_is_true(json_object_get(sale, "catalogue"));
+}
 
 /* Not null, and no empty list. */
 static bool has(const json_t *sale, const char *field)
@@ -199,9 +206,13 @@ static enum ctl_exit read_wish(struct wish *w)
     for (size_t i = 0; rv == CTL_OK && i < sale_options_count; i++) {
         rv = read_flag(w, &sale_options[i]);
     }
+    bool catalogue = is_catalogue(w->flags) || is_catalogue(w->file);
     w->whole = true;
     for (size_t i = 0; i < ARRAY_COUNT(needed); i++) {
-        w->whole = w->whole && (has(w->flags, needed[i].field) || has(w->file, needed[i].field));
+        if (!catalogue || needed[i].by_catalogues) {
+            w->whole =
+                w->whole && (has(w->flags, needed[i].field) || has(w->file, needed[i].field));
+        }
     }
     return rv;
 }
@@ -277,13 +288,25 @@ static enum ctl_exit read_definition(const struct wish *w, json_t *document,
 {
     struct json_fault fault = {.set = false};
     struct json_fields fields = {.object = document, .fault = &fault};
+    bool catalogue = is_catalogue(document);
+    if (present != NULL && catalogue != (present->catalogue != 0)) {
+        ctl_refused(w->ctl,
+                    &(struct reply){.result = RESULT_INVALID, .detail = INVALID_KIND_IS_FIXED},
+                    NULL);
+        return CTL_USAGE;
+    }
     /* What a file lacks may be there under a misspelt name: then it is told below. */
     for (size_t i = 0; w->file == NULL && i < ARRAY_COUNT(needed); i++) {
-        if (!has(document, needed[i].field)) {
+        if ((!catalogue || needed[i].by_catalogues) && !has(document, needed[i].field)) {
             return ctl_usage(w->ctl, "a sale needs %s (or that field in --file)", needed[i].flag);
         }
     }
     sale_document_read(&fields, sale, present != NULL ? present->currency : NULL);
+    const char *foreign =
+        catalogue && !w->reopen ? sale_catalogue_foreign_flag(w->ctl, sale) : NULL;
+    if (foreign != NULL) {
+        return ctl_usage(w->ctl, "a catalogue sale cannot have --%s", foreign);
+    }
     if (fault.set) {
         return ctl_usage(w->ctl, "%s: %s", fault.field + strspn(fault.field, "/"), fault.detail);
     }
@@ -382,11 +405,16 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     }
     if (rv == CTL_OK && ctl->output.format == OUTPUT_TABLE) { /* shows what the prices mean */
         ctl_print_reply(ctl, "id=SALE, phase, version, log_index, replayed, currency, offers",
-                        json_pack("{s:s, s:s, s:O}", "id", id, "currency", sale->currency, "offers",
-                                  json_object_get(document, "offers")),
+                        json_pack("{s:s, s:s, s:o}", "id", id, "currency", sale->currency, "offers",
+                                  sale->catalogue
+                                      ? json_string("every SKU")
+                                      : json_incref(json_object_get(document, "offers"))),
                         &reply);
     } else if (rv == CTL_OK) {
         sale_print_changed(ctl, id, &reply);
+    }
+    if (rv == CTL_OK && reply.sale_phase != SALE_CLOSED && (!sale->catalogue || present == NULL)) {
+        sale_catalogue_warn(ctl, sale);
     }
     if (rv == CTL_OK && sale->allocation != ALLOCATION_FIRST_COME) {
         warn_of_kits(ctl, sale);
