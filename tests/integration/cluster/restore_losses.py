@@ -403,6 +403,63 @@ class Losses(unittest.TestCase):
     def repeat(self, losses):
         self.shell("\n".join(row["command"] for row in losses if row["command"] is not None))
 
+    def test_lost_carts_keep_their_prices(self):
+        def cart(*options):
+            return self.cluster.ctl_json("order", "place", "shop", "--user", "guest", *options)["id"]
+
+        def states():
+            found = {order["id"]: order for order in self.cluster.ctl_json("order", "list")}
+            return [[order.get(name) for name in ("status", "lines", "extras", "currency", "refunded_amount")]
+                    for first in (*paid, long) for order in (found[first], found.get(found[first].get("replaced_by"), {}))]
+
+        skus = [ODD, "A", "B", "C", *(f"sku-{i}" for i in range(14))]
+        for sku in skus[1:]:
+            self.cluster.stage.put_sku(sku, 50)
+        self.cluster.ctl("sku", "put", "--", ODD)
+        self.cluster.ctl("sku", "adjust", "--", ODD, "50")
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
+        paid = [cart("--line=A", "--price=A=500", "--line=B", "--price=B=1000") for _ in range(5)]
+        for order in paid:
+            self.cluster.ctl("order", "pay", order)
+        long = cart(*(f"--line={sku}=2" for sku in skus))
+        self.save()
+        self.cluster.ctl("order", "pay", long)  # a confirmation of 0
+        self.cluster.ctl("order", "refund", long, *(f"--line={sku}" for sku in skus[1:]), "--restock")
+        self.exchange(paid[0], "--line=A", f"--line={ODD}", f"--price={ODD}=700")
+        self.exchange(paid[1], "--line=C", "--price=C=2000", "--waive-difference")
+        # Beside an order line that stays, a waiver lowers the other prices and rounds them.
+        self.exchange(paid[2], "--line=A", "--line=C=3", "--price=C=900", f"--line={ODD}=4", f"--price={ODD}=77", "--waive-difference")
+        self.exchange(paid[3], "--line=A", "--line=B=2", "--line=C", "--price=C=1000", "--waive-difference")
+        self.cluster.ctl("order", "refund", paid[4], "--line=B")
+        self.exchange(paid[4], "--line=B", "--price=B=400")
+        lost = cart("--line=C=2", "--price=C=1290")
+        self.cluster.ctl("sale", "put", "shop", "--currency", "CHF")
+        self.cluster.ctl("sale", "put", "outlet", "--catalogue", "--currency", "USD", "--payment-timeout", "5m")
+        before, outlet = states(), self.cluster.ctl_json("sale", "get", "outlet")
+        stock, losses = self.lose()
+        self.assertEqual([row["order"]["lines"] for row in losses if row["id"] == lost],
+                         [[{"sku": "C", "quantity": 2, "unit_price": 1290}]])
+        self.repeat(losses)
+        self.assertEqual((states(), self.stock(), self.unrepeated()), (before, stock, set()))
+        self.assertEqual({**self.cluster.ctl_json("sale", "get", "outlet"), "changed_at": None, "phase": None},
+                         {**outlet, "changed_at": None, "phase": None})
+        self.resume()
+        self.cluster.ctl("audit", *self.postgres)
+
+    def test_a_lost_catalogue_needs_its_format(self):
+        self.cluster.stage.put_sku("A", 5)
+        self.save()
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.cluster.ctl("sale", "put", "S", "--catalogue", "--currency", "EUR")
+        self.order("ann", quantity=2)
+        _, losses = self.lose()
+        self.assertEqual([row["tasks"] for row in losses if row["kind"] == "sale"], [["raise_format"]])
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.repeat(losses)
+        self.resume()
+        self.assertEqual(self.sellable(), 3)
+
     def test_lost_kits_hold_back_their_parts(self):
         self.sale({"cup": 10, "saucer": 10}, [("set", "cup", "saucer=2")])
         returned = self.bought("returned", "set")

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "proto/format_rules.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -172,6 +173,11 @@ static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const c
     losses_set_change(row, "sale.put", "{s:b, s:O, s:O, s:n}", "created", s->present == NULL,
                       "fields", s->fields, "offers", s->offers, "control");
     add_definition(row, s);
+    if (json_is_true(json_object_get(s->fields, "catalogue")) &&
+        !format_has_rule(l->format, RULE_CATALOGUE_SALES)) {
+        losses_describe(row, "; raise the data format again before you run the command");
+        losses_add_task(row, "raise_format");
+    }
     if (losses_text(row, "command")[0] != '\0') {
         losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", s->id));
     }

@@ -10,7 +10,7 @@
  * "creates_order" and "uses_order" for that. Refunds name the first order, whose id stays.
  *
  * The commands follow those of the sales, so they meet the last prices. An exchange at other prices could refund another amount.
- * It gets no command, and nor does anything later in its chain. */
+ * It gets no command, and nor does anything later in its chain. The exchange of a cart states its prices instead. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -25,6 +25,7 @@
 struct exchange {
     const json_t *given, *placed;
     const char *old_id, *new_id;
+    bool is_cart, has_refund;
     json_t *taken;  /* SKU: the units that it took in addition */
     json_t *prices; /* SKU: its price at the exchange, if that changed later; "": the currency */
 };
@@ -216,6 +217,9 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
         text_appendf(&options, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
                      losses_number(line, "quantity"));
     }
+    if (x->is_cart) {
+        losses_write_prices(&options, x->given, x->placed, x->has_refund);
+    }
     if (strcmp(user, losses_text(x->given, "user")) != 0) {
         text_appendf(&options, " --user=%s", shell_word(user));
     }
@@ -274,7 +278,7 @@ static void set_exchange_change(json_t *row, const struct exchange *x)
     losses_set_change(row, "order.exchange", "{s:s, s:O?, s:o?, s:O, s:b}", "replaces", x->old_id,
                       "previous_user_id", json_object_get(x->given, "user"), "lines",
                       x->given != NULL ? losses_refunded_lines(x->given) : NULL, "held_back",
-                      x->taken, "depends_on_prices", changes_units(x));
+                      x->taken, "depends_on_prices", !x->is_cart && changes_units(x));
     losses_add_details(row, "{s:O?}", "earlier_currency", json_object_get(x->prices, ""));
     json_object_del(x->prices, "");
     losses_add_details(row, "{s:O}", "earlier_prices", x->prices);
@@ -285,11 +289,14 @@ static void set_exchange_change(json_t *row, const struct exchange *x)
 }
 
 /* difference: the refund that the exchange made, or NULL. Returns whether its row has a command. */
-static bool list_exchange(struct losses *l, const json_t *placed, const json_t *difference)
+static bool list_exchange(struct losses *l, const json_t *placed, const json_t *difference,
+                          bool is_cart)
 {
     struct exchange x = {.placed = placed,
                          .old_id = losses_text(placed, "replaces"),
                          .new_id = losses_text(placed, "order"),
+                         .is_cart = is_cart,
+                         .has_refund = difference != NULL,
                          .taken = json_object(),
                          .prices = json_object()};
     struct text t = TEXT_INIT;
@@ -312,7 +319,7 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
         set_command(row, l, &x);
         losses_expect(l, row,
                       json_pack("{s:s, s:s}", "action", "order.exchange", "order", x.old_id));
-        if (changes_units(&x)) {
+        if (!x.is_cart && changes_units(&x)) {
             write_changed_prices(&t, l, &x);
         }
         if (needs_texts(l, &x)) {
@@ -353,17 +360,6 @@ static bool list_half_exchange(struct losses *l, const json_t *given)
     return true;
 }
 
-static int64_t price_of(const json_t *event, const char *member)
-{
-    const json_t *lines = json_object_get(event, "lines");
-    int64_t price = 0;
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        price += losses_number(line, member) * losses_number(line, "unit_price");
-    }
-    return price;
-}
-
 /* Whether the next event of a chain is a refund that the same command made: the difference after an exchange for cheaper
  * units, or the units after the money. The refund's reason alone cannot tell, because an erasure removes it. */
 static bool is_second_half(const struct losses *l, const json_t *event, const json_t *next)
@@ -380,7 +376,7 @@ static bool is_second_half(const struct losses *l, const json_t *event, const js
     const char *reason = losses_text(next, "reason");
     return !of_units && losses_is_type(event, "order.exchange_placed") &&
            (reason[0] == '\0' || strcmp(reason, "exchange") == 0) &&
-           price_of(given, "refunded_now") > price_of(event, "quantity");
+           losses_price_of(given, "refunded_now") > losses_price_of(event, "quantity");
 }
 
 static int by_sequence(const void *a, const void *b)
@@ -390,7 +386,7 @@ static int by_sequence(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static void list_chain(struct losses *l, const char *first, const json_t *unsorted)
+static void list_chain(struct losses *l, const char *first, const json_t *unsorted, bool is_cart)
 {
     size_t count = json_array_size(unsorted);
     const json_t **events = check_calloc(count + 1, sizeof(json_t *)); /* ends with NULL */
@@ -404,7 +400,7 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
         const json_t *second = is_second_half(l, event, events[i + 1]) ? events[++i] : NULL;
         size_t row = json_array_size(l->rows);
         if (losses_is_type(event, "order.exchange_placed")) {
-            is_whole = list_exchange(l, event, second) && is_whole;
+            is_whole = list_exchange(l, event, second, is_cart) && is_whole;
         } else if (losses_is_type(event, "order.exchanged")) {
             is_whole = list_half_exchange(l, event) && is_whole;
         } else if (losses_is_refund(event)) {
@@ -419,7 +415,7 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
     free((void *)events);
 }
 
-void losses_list_exchanges(struct losses *l)
+enum ctl_exit losses_list_exchanges(struct losses *l)
 {
     json_t *chains = json_object(), *events;
     const char *id;
@@ -433,9 +429,17 @@ void losses_list_exchanges(struct losses *l)
         }
         json_array_extend(losses_array(chains, first), events);
     }
+    enum ctl_exit rv = CTL_OK;
     json_object_foreach(chains, id, events)
     {
-        list_chain(l, id, events);
+        Holdfast__Response *sale = NULL;
+        rv = losses_find_sale(l, losses_text(json_array_get(events, 0), "sale"), &sale);
+        if (rv != CTL_OK) {
+            break;
+        }
+        list_chain(l, id, events, sale != NULL && sale->sales->items[0]->catalogue);
+        ctl_free(sale);
     }
     json_decref(chains);
+    return rv;
 }

@@ -49,7 +49,7 @@ static enum ctl_exit settle(struct losses *l)
     rv = losses_settle_orders(l);
     rv = rv == CTL_OK ? losses_settle_entries(l) : rv;
     json_t *order_rows = take_rows(l);
-    losses_list_exchanges(l);
+    rv = rv == CTL_OK ? losses_list_exchanges(l) : rv;
     json_t *exchange_rows = take_rows(l);
     append_rows(l, sku_rows);
     rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
