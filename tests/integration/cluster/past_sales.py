@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Watching and auditing a shop with many past sales does not hold up its leader.
+"""Watching and auditing a shop with many past sales does not hold up its leader, and `top` counts all open sales.
 
     past_sales.py BUILD
 """
 import concurrent.futures
+import itertools
 
 import harness
 from clients.metrics import metric
@@ -11,6 +12,7 @@ from cluster import Cluster
 
 BUILD = harness.build()
 SALES = 1100  # three pages of a list
+OPEN_SALES = 600
 
 
 def add_past_sales(cluster):
@@ -42,6 +44,33 @@ def test_many_past_sales():
         leader = cluster.leader()
         cluster.ctl("audit")
         leader.process.wait_for("handing leadership over before a full scan")
+
+
+def test_top_counts_all_open_sales():
+    """Free orders go to one sale after the other, so the 50 that `top` lists have only a part of them."""
+    with Cluster(BUILD, nodes=1) as cluster, concurrent.futures.ThreadPoolExecutor(16) as pool:
+        stage, numbers = cluster.stage, itertools.count()
+        stage.put_sku("A", 1000000)
+        list(pool.map(lambda n: stage.put_sale(f"open{n}", [], offers=[{"sku": "A", "unit_price": 0}]), range(OPEN_SALES)))
+
+        def watch(sale_of):
+            top = pool.submit(cluster.ctl_json, "top")
+            while not concurrent.futures.wait([top], timeout=0.25).done:
+                orders = [{"key": f"key{n}", "sale_id": f"open{sale_of(n)}", "user_id": f"user{n}",
+                           "lines": [{"sku": "A", "quantity": 1}]} for n in itertools.islice(numbers, 200)]
+                stage.expect(200, "POST", "/v1/orders/batch", {"orders": orders}, who="backend")
+            return top.result()
+
+        def counts_all():
+            sample = watch(lambda n: n % (OPEN_SALES - 1))
+            assert (sample["sales_running"], len(sample["sales"])) == (OPEN_SALES, 50), sample
+            assert sample["paid_per_second"] == sample["orders_per_second"], sample
+            return sample["orders_per_second"] > 2 * sum(sale["orders_per_second"] for sale in sample["sales"]) > 0
+
+        cluster.wait("totals beyond the listed sales", counts_all)
+        cluster.wait("the sale that sells now comes first",
+                     lambda: watch(lambda n: OPEN_SALES - 1)["sales"][0]["id"] == f"open{OPEN_SALES - 1}")
+        assert f"and {OPEN_SALES - 50} more" in cluster.ctl("top").stdout
 
 
 if __name__ == "__main__":

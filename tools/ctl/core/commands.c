@@ -259,9 +259,9 @@ static const struct ctl_command general_commands[] = {
     {"top", "monitor the cluster in real time",
      "Shows a live view that is refreshed every second: the result of 'status', orders and\n"
      "refusals per second, commit latency, queued work, each node with its disk and clock, and\n"
-     "the open sales with their remaining units. The most active sales are listed first. Rates\n"
-     "cover the last second. If no node responds, the last view stays on the screen and shows\n"
-     "its age. Press q to quit.\n"
+     "the 50 most active open sales with their remaining units. Rates cover the last second,\n"
+     "and the totals include all sales. If no node responds, the last view stays on the screen\n"
+     "and shows its age. Press q to quit.\n"
      "\n"
      "The command prints the view once and exits if you pass --once, -o json or -o plain, or\n"
      "if it does not run in a terminal.\n"

@@ -13,6 +13,8 @@
 #include "base/text.h"
 #include "tools/ctl/core/ctl.h"
 
+#define TOP_SALES_MAX 50 /* in a sample: those that sell most */
+
 /* ---- what nodes say ---- */
 
 struct top_sampler;

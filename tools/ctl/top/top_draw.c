@@ -184,7 +184,9 @@ static void draw_sales(struct drawing *d, const json_t *sample)
 {
     const json_t *sales = json_object_get(sample, "sales");
     size_t i, count = json_array_size(sales);
-    size_t room = d->view->height == 0             ? count
+    size_t running = (size_t)json_integer_value(json_object_get(sample, "sales_running"));
+    size_t total = running > TOP_SALES_MAX ? running : count;
+    size_t room = d->view->height == 0             ? total
                   : d->view->height > d->lines + 2 ? d->view->height - d->lines - 2
                                                    : 0;
     json_t *s;
@@ -198,8 +200,7 @@ static void draw_sales(struct drawing *d, const json_t *sample)
     {
         char a[NUMBER_SIZE], b[NUMBER_SIZE], c[NUMBER_SIZE], e[NUMBER_SIZE], f[NUMBER_SIZE];
         struct text name = TEXT_INIT, harmless = TEXT_INIT;
-        if (i + 1 == room && count > room) {
-            put(d, "", "and %zu more", count - i);
+        if (i + 1 == room && total > room) {
             break;
         }
         output_append_harmless(&harmless, text_of(s, "id"));
@@ -210,6 +211,9 @@ static void draw_sales(struct drawing *d, const json_t *sample)
             number(s, "waiting", f));
         text_close(&name);
         text_close(&harmless);
+    }
+    if (i < total) {
+        put(d, "", "and %zu more", total - i);
     }
 }
 

@@ -9,7 +9,6 @@
 #include "tools/ctl/cluster/survey.h"
 #include "tools/ctl/top/top.h"
 
-#define SALES_MAX   50 /* that are followed: those that sell most */
 #define SEARCH_EACH 10 /* samples: for sales that have opened, and for webhooks */
 
 struct node_before {
@@ -20,14 +19,22 @@ struct node_before {
 struct sale_before {
     char id[ID_SIZE_MAX + 1];
     uint64_t placed, paid;
+    uint64_t recent; /* orders between the last two searches */
+};
+
+/* What the leader had counted in all sales. Each node has its own counts, so they can be compared only within a term. */
+struct totals_before {
+    uint64_t term, placed, paid;
 };
 
 struct top_sampler {
     struct ctl *ctl;
     uint64_t count, at_ms, before_ms; /* samples; of this one and the one before */
     struct node_before nodes[CTL_NODES_MAX];
-    struct sale_before sales[SALES_MAX];
+    struct sale_before sales[TOP_SALES_MAX];
     size_t sales_count;
+    struct totals_before totals;
+    json_t *searched;   /* each open sale: its orders at the last search */
     json_int_t running; /* sales that are open, also those that are not followed */
     bool sales_hidden;  /* our credential does not allow to read them */
     json_t *webhooks;   /* pending, lag_ms; NULL: not known */
@@ -45,6 +52,7 @@ void top_sampler_close(struct top_sampler *s)
     for (size_t i = 0; i < CTL_NODES_MAX; i++) {
         free(s->nodes[i].metrics);
     }
+    json_decref(s->searched);
     json_decref(s->webhooks);
     free(s);
 }
@@ -159,24 +167,46 @@ static void put_nodes(struct top_sampler *s, json_t *sample, struct survey *surv
 
 /* ---- sales ---- */
 
-/* Those that sell most stay, if there are too many. */
-static void follow(struct top_sampler *s, const Holdfast__Sale *sale)
+static bool sells_less(const struct sale_before *a, const struct sale_before *b)
 {
-    struct sale_before *to = NULL;
+    return a->recent != b->recent ? a->recent < b->recent : a->placed < b->placed;
+}
+
+/* Those that have sold most since the last search stay, if there are too many. */
+static void choose(const struct top_sampler *s, struct sale_before *chosen, size_t *count,
+                   const Holdfast__Sale *sale)
+{
     struct sale_purchases now = record_sale_purchases(sale);
-    for (size_t i = 0; i < s->sales_count; i++) {
-        if (strcmp(s->sales[i].id, sale->id) == 0) {
-            return;
+    struct sale_before found = {.placed = now.placed, .paid = now.paid};
+    uint64_t earlier = (uint64_t)json_integer_value(json_object_get(s->searched, sale->id));
+    found.recent = now.placed > earlier ? now.placed - earlier : 0;
+    if (s->count == 1) { /* the previous sample made the last search */
+        found.placed -= found.recent;
+    }
+    (void)str_copy(found.id, sizeof found.id, str_from(sale->id));
+    struct sale_before *least = chosen;
+    for (size_t i = 0; i < *count; i++) {
+        least = sells_less(&chosen[i], least) ? &chosen[i] : least;
+    }
+    if (*count < TOP_SALES_MAX) {
+        chosen[(*count)++] = found;
+    } else if (sells_less(least, &found)) {
+        *least = found;
+    }
+}
+
+/* A sale that was already followed keeps its figures of the previous sample. */
+static void follow(struct top_sampler *s, struct sale_before *chosen, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < s->sales_count; k++) {
+            if (strcmp(s->sales[k].id, chosen[i].id) == 0) {
+                chosen[i] = s->sales[k];
+            }
         }
-        to = to == NULL || s->sales[i].placed < to->placed ? &s->sales[i] : to;
     }
-    if (s->sales_count < SALES_MAX) {
-        to = &s->sales[s->sales_count++];
-    } else if (now.placed <= to->placed) {
-        return;
-    }
-    *to = (struct sale_before){.placed = now.placed, .paid = now.paid};
-    (void)str_copy(to->id, sizeof to->id, str_from(sale->id));
+    memcpy(s->sales, chosen, count * sizeof *chosen);
+    s->sales_count = count;
 }
 
 static void search_sales(struct top_sampler *s, uint64_t target)
@@ -185,17 +215,27 @@ static void search_sales(struct top_sampler *s, uint64_t target)
     list.skip_closed = true;
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, target},
                               .quiet = true};
-    s->running = 0;
+    struct sale_before chosen[TOP_SALES_MAX];
+    size_t count = 0;
+    json_t *searched = json_object();
     bool may = ctl_may(s->ctl, CREDENTIAL_READS_SALES);
     while (may && ctl_next_page(s->ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Sale *sale = pages.items[i];
             if (sale->phase == SALE_OPEN) {
-                s->running++;
-                follow(s, sale);
+                choose(s, chosen, &count, sale);
+                json_object_set_new(searched, sale->id,
+                                    ctl_json_u64(record_sale_purchases(sale).placed));
             }
         }
     }
+    if (pages.rv == CTL_OK) {
+        follow(s, chosen, count);
+        s->running = (json_int_t)json_object_size(searched);
+        json_decref(s->searched);
+        s->searched = json_incref(searched);
+    }
+    json_decref(searched);
     s->sales_hidden = !may || pages.status == HOLDFAST__STATUS__STATUS_FORBIDDEN;
 }
 
@@ -233,12 +273,34 @@ void top_put_sale(json_t *sales, json_t *sale)
     json_array_insert_new(sales, i, sale);
 }
 
-static void put_sales(struct top_sampler *s, json_t *sample, uint64_t target)
+/* placed, paid: the growth in the followed sales. It serves if these are all, and the leader's counts cannot. */
+static void put_totals(struct top_sampler *s, json_t *sample,
+                       const Holdfast__NodeStatusResult *leader, double placed, double paid)
+{
+    struct totals_before now = {.term = 0};
+    if (leader != NULL && leader->counts_paid && leader->ready) {
+        now = (struct totals_before){
+            .term = leader->term, .placed = leader->orders_placed, .paid = leader->orders_paid};
+    }
+    if (now.term != 0 && now.term == s->totals.term) {
+        placed = (double)now.placed - (double)s->totals.placed;
+        paid = (double)now.paid - (double)s->totals.paid;
+    } else if (s->running > TOP_SALES_MAX) {
+        placed = paid = -1;
+    }
+    s->totals = now;
+    json_object_set_new(sample, "orders_per_second",
+                        s->sales_hidden ? json_null() : rate(s, placed));
+    json_object_set_new(sample, "paid_per_second", s->sales_hidden ? json_null() : rate(s, paid));
+}
+
+static void put_sales(struct top_sampler *s, json_t *sample,
+                      const Holdfast__NodeStatusResult *leader, uint64_t target)
 {
     json_t *sales = json_array();
     double placed = 0, paid = 0;
     size_t kept = 0;
-    if (s->count % SEARCH_EACH == 0) {
+    if (s->count % SEARCH_EACH == 0 || (s->count == 1 && s->running > TOP_SALES_MAX)) {
         search_sales(s, target);
     }
     for (size_t i = 0; i < s->sales_count; i++) {
@@ -263,9 +325,7 @@ static void put_sales(struct top_sampler *s, json_t *sample, uint64_t target)
         ctl_free(response);
     }
     s->sales_count = kept;
-    json_object_set_new(sample, "orders_per_second",
-                        s->sales_hidden ? json_null() : rate(s, placed));
-    json_object_set_new(sample, "paid_per_second", s->sales_hidden ? json_null() : rate(s, paid));
+    put_totals(s, sample, leader, placed, paid);
     json_object_set_new(sample, "sales_running",
                         s->sales_hidden ? json_null() : json_integer(s->running));
     json_object_set_new(sample, "sales", s->sales_hidden ? json_null() : json_incref(sales));
@@ -308,7 +368,7 @@ json_t *top_sample(struct top_sampler *s)
     json_t *sample = survey_summarize(s->ctl, &survey, &draws_count);
     uint64_t target = survey.view.leader != NULL ? survey.view.leader->id : CLIENT_TARGET_ANY;
     put_nodes(s, sample, &survey);
-    put_sales(s, sample, target);
+    put_sales(s, sample, survey.view.leader, target);
     if (s->count % SEARCH_EACH == 0) {
         read_webhooks(s, target);
     }

@@ -65,7 +65,7 @@ static bool count_parts(struct tally *t, char *id)
 void top_put_units(struct ctl *ctl, uint64_t target, const Holdfast__Sale *sale, json_t *record)
 {
     struct tally t = {.ctl = ctl, .target = target, .counted = json_object()};
-    bool known = true;
+    bool known = !sale->catalogue; /* it has no units of its own */
     for (size_t i = 0; i < sale->n_offers; i++) {
         const Holdfast__Offer *o = sale->offers[i];
         if (!o->has_parts) {
