@@ -20,6 +20,8 @@
 #define IDS_MAX 4096 /* of a user's orders in memory, or of orders that changed a moment ago */
 #define ID_TOP  ((uint64_t)INT64_MAX)
 #define ID_TEXT ((size_t)ORDER_ID_TEXT_SIZE - 1)
+_Static_assert(ORDER_PAGE_LINES_MAX >= VIEWS_LIST_LIMIT_MAX * OFFERED_LINES_MAX,
+               "only carts shorten a page");
 
 /* ---- the request ---- */
 
@@ -229,7 +231,7 @@ static uint64_t fill_page(const struct order_list *l, const struct engine *e,
                           struct order_page *p, struct arena *arena)
 {
     size_t i = 0;
-    uint32_t k = 0, rows_count = rows != NULL ? rows->count : 0;
+    uint32_t k = 0, lines = 0, rows_count = rows != NULL ? rows->count : 0;
     uint64_t last = 0;
     struct order_view view;
     p->orders = arena_alloc(arena, l->limit * sizeof p->orders[0]);
@@ -239,7 +241,7 @@ static uint64_t fill_page(const struct order_list *l, const struct engine *e,
         uint64_t id = row != NULL && row->id > known ? row->id : known;
         if (id < complete_from) {
             return 0;
-        } else if (p->count == l->limit) {
+        } else if (p->count == l->limit || lines >= ORDER_PAGE_LINES_MAX) {
             return last;
         }
         i += id == known;
@@ -248,14 +250,15 @@ static uint64_t fill_page(const struct order_list *l, const struct engine *e,
             if (id >= l->given_from || !order_filter_matches(&l->filter, &view)) {
                 continue;
             }
-            struct order_view *copy = arena_alloc(arena, sizeof *copy);
-            *copy = view;
+            struct order_view *copy = arena_alloc(arena, ORDER_VIEW_SIZE(view.lines_count));
+            memcpy(copy, &view, ORDER_VIEW_SIZE(view.lines_count));
             p->orders[p->count++] = copy;
         } else if (row != NULL && row->id == id) {
             p->orders[p->count++] = row;
         } else {
             continue; /* it has left memory since */
         }
+        lines += p->orders[p->count - 1]->lines_count;
         last = id;
     }
     return 0;

@@ -11,6 +11,7 @@
 #include "proto/command/reply.h"
 #include "proto/record/records.h"
 #include "proto/record/sale_page.h"
+#include "storage/postgres/reader/archive.h"
 
 /* Calls of an engine list for one page: bounds the time of one request. */
 #define LIST_ROUNDS_MAX 1024
@@ -293,8 +294,10 @@ static void answer_list(struct answer *a, const struct resource *r)
         return;
     }
     void **items = arena_alloc(a->arena, page.limit * sizeof items[0]);
-    while (page_more(&page)) {
+    uint32_t order_lines = 0;
+    while (order_lines < ORDER_PAGE_LINES_MAX && page_more(&page)) {
         if (get_next(a->engine, a->request, &page.cursor, &view)) {
+            order_lines += r->record == &record_order ? view.order.lines_count : 0;
             items[page.count++] = item_of(a, r->record, &view);
         }
     }

@@ -29,6 +29,7 @@
 
 #define ARCHIVE_QUESTIONS_MAX 1024  /* for one order, that wait or are being answered */
 #define ARCHIVE_LISTS_MAX     256   /* the same for lists */
+#define ORDER_PAGE_LINES_MAX  8000  /* order lines at which a page of orders ends early */
 #define ARCHIVE_TIMEOUT_MS    4000  /* from the question to its answer */
 #define ARCHIVE_WINDOW        20000 /* rows that one list looks at for those with a status or time */
 

@@ -63,8 +63,8 @@ static void keep_part(struct archive_answer *kept, struct archive_answer *part)
 static struct archive_answer *merge(struct archive_answer **answers, size_t count, uint32_t limit)
 {
     uint32_t taken[SERVERS_MAX] = {0};
-    struct archive_answer *merged =
-        check_calloc(1, sizeof *merged + limit * sizeof merged->orders[0]);
+    struct archive_answer *merged = check_malloc(sizeof *merged + limit * sizeof merged->orders[0]);
+    memset(merged, 0, sizeof *merged);
     merged->outcome = ARCHIVE_FOUND;
     merged->persisted = UINT64_MAX;
     for (size_t i = 0; i < count; i++) {
@@ -75,7 +75,8 @@ static struct archive_answer *merge(struct archive_answer **answers, size_t coun
     size_t next;
     while (merged->count < limit && (next = find_newest(answers, taken, count)) < count &&
            answers[next]->orders[taken[next]].id >= merged->complete_from) {
-        merged->orders[merged->count++] = answers[next]->orders[taken[next]++];
+        const struct order_view *order = &answers[next]->orders[taken[next]++];
+        memcpy(&merged->orders[merged->count++], order, ORDER_VIEW_SIZE(order->lines_count));
     }
     if (merged->count == limit) {
         merged->complete_from = merged->orders[limit - 1].id;

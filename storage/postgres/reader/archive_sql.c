@@ -237,7 +237,7 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
     if (f->user.len > 0) {
         text_appendf(sql, " AND l.shard = %u", q->shard);
     }
-    text_appendf(sql, " ORDER BY o.id DESC, l.line");
+    text_appendf(sql, " ORDER BY o.id DESC, l.line LIMIT %d", ORDER_PAGE_LINES_MAX + 1);
 }
 
 /* The settings end with the query, so they do no harm behind a pooler that gives the session to others.
@@ -460,21 +460,22 @@ struct archive_answer *archive_read_rows(const struct archive_question *q,
     }
     uint32_t count = count_orders(rows);
     struct archive_answer *a =
-        calloc(1, sizeof *a + count * sizeof a->orders[0] + texts_size(rows));
-    CHECK(a != NULL);
+        check_malloc(sizeof *a + count * sizeof a->orders[0] + texts_size(rows));
+    memset(a, 0, sizeof *a);
     a->outcome = count > 0 ? ARCHIVE_FOUND : ARCHIVE_ABSENT;
     a->shards = (uint32_t)number(rows, 0, COLUMN_SHARDS);
     a->shards_sum = number(rows, 0, COLUMN_SHARDS_SUM);
     a->persisted = a->shards == 0 ? UINT64_MAX : number(rows, 0, COLUMN_SEQUENCE);
     char *at = (char *)&a->orders[count];
     bool sound = true;
+    int sku = PQfnumber(rows, "sku");
     for (int row = 0; row < PQntuples(rows) && count > 0 && sound; row++) {
         struct order_view *o = a->count > 0 ? &a->orders[a->count - 1] : NULL;
         if (o == NULL || number(rows, row, COLUMN_ID) != o->id) {
             o = &a->orders[a->count++];
+            memset(o, 0, ORDER_VIEW_SIZE(0));
             sound = read_order(rows, row, o, &at);
         }
-        int sku = PQfnumber(rows, "sku");
         sound = sound && !PQgetisnull(rows, row, sku) && o->lines_count < ORDER_LINES_MAX;
         if (sound) {
             o->lines[o->lines_count++] =
@@ -488,10 +489,14 @@ struct archive_answer *archive_read_rows(const struct archive_question *q,
     for (uint32_t i = 0; i < a->count; i++) {
         complete_refund(&a->orders[i]);
     }
-    if (q->id == 0) {
+    if (sound && q->id == 0) {
         a->outcome = ARCHIVE_FOUND;
         a->complete_from =
             count == q->limit ? a->orders[count - 1].id : number(rows, 0, COLUMN_WINDOW_END);
+    }
+    if (sound && count > 1 && PQntuples(rows) > ORDER_PAGE_LINES_MAX) {
+        a->count--; /* the query may have cut off its order lines */
+        a->complete_from = a->orders[a->count - 1].id;
     }
     if (!sound) {
         archive_answer_free(a);

@@ -10,7 +10,7 @@
 
 /* The simulator sets a smaller size. */
 #ifndef PERSISTER_QUEUE_SIZE
-#define PERSISTER_QUEUE_SIZE ((size_t)32 << 20) /* bytes; events of the largest size: 8192 */
+#define PERSISTER_QUEUE_SIZE ((size_t)32 << 20) /* bytes; events of the largest size: 2048 */
 #endif
 
 struct persister_queue {
