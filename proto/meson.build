@@ -60,5 +60,6 @@ proto_json_lib = static_library('proto_json',
   'json/json_read.c',
   'json/json_write.c',
   'json/sale_document.c',
+  'json/sale_phases.c',
   implicit_include_directories: false, include_directories: root_inc, dependencies: [proto, libjansson])
 proto_json = declare_dependency(link_with: proto_json_lib, dependencies: [proto, libjansson])

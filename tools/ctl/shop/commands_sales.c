@@ -2,6 +2,7 @@
  * See table.h. In the order in which help and docs list them. */
 #include "proto/record/sale_option_table.h"
 #include "tools/ctl/core/commands.h"
+#include "tools/ctl/shop/sale_list.h"
 
 /* The flag, the choice of --reset and the column of each of SALE_LATER_OPTIONS. */
 /* clang-format off */
@@ -149,8 +150,12 @@ static const struct ctl_command rows[] = {
      OPERANDS(SALE_OPERAND), READS(GET_SALE, one_columns)},
     {"sale list", "list sales",
      "Lists all sales with their current phase and statistics.",
-     "holdfastctl sale list\n",
-     OPTIONS(LIST_OPTIONS), READS(LIST_SALES, list_columns)},
+     "holdfastctl sale list\n"
+     "holdfastctl sale list --phase open,paused\n",
+     OPTIONS(LIST_OPTIONS,
+             {"phase", CTL_TEXT, "PHASES", "only sales in these phases, separated by commas", .max = 128}),
+     .role = CTL_READER, .run = sale_list_run, .asks = HOLDFAST__REQUEST__BODY_LIST_SALES,
+     .columns = list_columns},
     {"sale pause", "pause a sale",
      "Refuses new orders with SALE_PAUSED until you run 'sale resume'. Existing orders can\n"
      "still be paid, and they still expire.",
