@@ -64,6 +64,13 @@ struct exchange_read {
     struct client_call call;
 };
 
+/* A request in list_queue.h. */
+struct list_turn {
+    uint32_t limit;
+    uint64_t reads_before; /* that had begun at its arrival, or before its own read */
+    void (*read)(struct exchange *x);
+};
+
 enum {
     HELD_BY_SUBMIT = HTTP_HELD_BY_OWNER,
     HELD_BY_CALL = HTTP_HELD_BY_OWNER << 1,
@@ -124,6 +131,7 @@ struct exchange {
     const struct sale_edit *edit; /* of a request that changes a part of a sale: sale_edit.h */
     uint64_t deadline_poll_ms;    /* of a long poll */
     uint16_t faults;              /* of a payment event: enum payment_fault, several */
+    bool catalogues_checked;      /* catalogue_check.h */
 
     struct trace *trace; /* trace.h; NULL: it is not traced */
 
@@ -134,7 +142,10 @@ struct exchange {
     struct stock_count count;
     struct stock_retry count_retry;
     struct count_batch *count_batch;
-    struct json_fault fault; /* the first in the body */
+    union {
+        struct json_fault fault;    /* the first in the body */
+        struct list_turn list_turn; /* A list has no body. */
+    };
     struct version_check version_check;
     char scope_text[SCOPE_SIZE_MAX + 1];
     struct {

@@ -17,6 +17,7 @@
 #include "gateway/api/request/route.h"
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/list_queue.h"
 #include "gateway/api/sales/rejections.h"
 #include "gateway/api/sales/sale_events.h"
 #include "gateway/api/upstream/claims.h"
@@ -244,6 +245,7 @@ void gateway_start(struct gateway *g)
     g->auth_cache = auth_cache_create();
     admission_init(&g->admission, g->shared->admission, g->worker);
     g->hot_sales = hot_sales_create(g);
+    g->list_queue = list_queue_create(g);
     g->rejections = rejections_create(g);
     g->claims = claims_create();
     g->sale_events = sale_events_create(g);
@@ -254,6 +256,7 @@ void gateway_start(struct gateway *g)
     waits_start(&g->waits, g->http.loop);
     log_watch_start(&g->log_watch, g->http.loop);
     sale_events_start(g->sale_events);
+    list_queue_start(g->list_queue);
     g->cluster_watch = cluster_watch_create(g);
     g->order_history = order_history_create(g);
     order_history_start(g->order_history);
@@ -275,6 +278,7 @@ void gateway_end_connections(struct gateway *g)
     sale_events_drain(g->sale_events); /* one may have waited behind another answer */
     if (uv_now(g->http.loop) - g->http.drain_since_ms >= INDEX_GRACE_MS) {
         waiters_wake(&g->index_reads);
+        list_queue_drain(g->list_queue);
     }
 }
 
@@ -282,6 +286,7 @@ void gateway_close(struct gateway *g)
 {
     log_watch_close(&g->log_watch);
     waits_close(&g->waits);
+    list_queue_close(g->list_queue);
     sale_events_close(g->sale_events);
     order_history_close(g->order_history);
 }
@@ -292,6 +297,7 @@ void gateway_free(struct gateway *g)
     tls_server_close(g->http.tls);
     waits_free(&g->waits);
     hot_sales_destroy(g->hot_sales);
+    list_queue_destroy(g->list_queue);
     rejections_destroy(g->rejections);
     claims_destroy(g->claims);
     sale_events_destroy(g->sale_events);

@@ -27,6 +27,7 @@ struct claims;
 struct client;
 struct cluster_watch;
 struct hot_sales;
+struct list_queue;
 struct order_history;
 struct sale_events;
 struct pages;
@@ -90,6 +91,7 @@ struct gateway {
     struct log_watch log_watch;
     struct waiters index_reads; /* reads with ?min_index; waking them ends their wait */
     struct hot_sales *hot_sales;
+    struct list_queue *list_queue;
     struct claims *claims;
     struct sale_events *sale_events;
     struct rejections *rejections;
@@ -110,6 +112,8 @@ struct gateway {
     uint64_t payment_ids_reused;         /* for another order, amount or currency */
     uint64_t reports_unsupported_ms;     /* until then the old command is used at once */
     uint64_t commands_shed;              /* refused because the queue to the leader was full */
+
+    uint64_t catalogues[256]; /* hashes of sales that are known to be one: catalogue_check.h */
 };
 
 /* Prepares everything that has a lifetime, but the client. http.loop, the limits and the secrets

@@ -17,6 +17,7 @@
 #include "proto/command/command.h"
 #include "proto/record/order_id.h"
 
+#define FIELD_SIZE        32
 #define OPENING_SPREAD_MS 1000
 #define REFUSED_AGAIN_MS  5000 /* units come back, and pauses end */
 
@@ -338,8 +339,35 @@ void problem_send_retry(struct exchange *x, enum problem p, const char *detail,
     problem_end(x, &w, p);
 }
 
+/* Where the request has what the engine found invalid. NULL: the reply does not say. */
+static const char *invalid_field(const struct exchange *x, const struct reply *r,
+                                 char text[static FIELD_SIZE])
+{
+    switch ((enum invalid_request)r->detail) {
+    case INVALID_TOO_MANY_LINES:
+    case INVALID_TOO_MANY_UNITS:
+        return "/lines";
+    case INVALID_PRICE_NOT_ALLOWED:
+    case INVALID_SECOND_PRICE:
+    case INVALID_PRICE_MISSING:
+    case INVALID_PRICE_IS_FIXED:
+        snprintf(text, FIELD_SIZE, "/lines/%u/unit_price", (unsigned)r->line - 1);
+        return text;
+    case INVALID_IN_CATALOGUE:
+        return strstr(x->route->pattern, "{sale}") != NULL ? "path:sale" : "/if_sold_out";
+    case INVALID_KIND_IS_FIXED:
+        return "/catalogue";
+    }
+    return NULL;
+}
+
 static void put_fields(const struct exchange *x, struct json_writer *w, const struct reply *r)
 {
+    char text[FIELD_SIZE];
+    const char *invalid = r->result == RESULT_INVALID ? invalid_field(x, r, text) : NULL;
+    if (invalid != NULL) {
+        json_put(w, "field", text, str_from(invalid));
+    }
     const struct problem_fields f = problem_fields_of(r);
     bool hidden = x->caller.role == ROLE_USER && (r->flags & REPLY_AVAILABLE_HIDDEN) != 0;
     for (size_t i = 0; i < f.count; i++) {

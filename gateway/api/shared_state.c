@@ -22,7 +22,8 @@ struct shared_state *shared_state_create(unsigned workers)
                                .sale_copies = sale_copies_create(),
                                .crowd = shared_memory_create(sizeof *s->crowd),
                                .order_requests = order_requests_create(workers),
-                               .refusal_notes = shared_memory_create(sizeof *s->refusal_notes)};
+                               .refusal_notes = shared_memory_create(sizeof *s->refusal_notes),
+                               .lists_paid_until_us = shared_memory_create(sizeof(uint64_t))};
     shared_lock_init(&s->client->lock);
     shared_lock_init(&s->sales_shown->lock);
     shared_lock_init(&s->refusal_notes->lock);
@@ -44,5 +45,6 @@ void shared_state_destroy(struct shared_state *s)
     shared_memory_destroy(s->crowd, sizeof *s->crowd);
     order_requests_destroy(s->order_requests);
     shared_memory_destroy(s->refusal_notes, sizeof *s->refusal_notes);
+    shared_memory_destroy((void *)(uintptr_t)s->lists_paid_until_us, sizeof(uint64_t));
     free(s);
 }

@@ -6,6 +6,7 @@
 #define GATEWAY_SHARED_STATE_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct shared_state {
     struct admission_shared *admission;    /* what limits have counted */
@@ -15,6 +16,7 @@ struct shared_state {
     struct crowd *crowd;                   /* the buyers who wait */
     struct order_requests *order_requests; /* asynchronous orders */
     struct refusal_notes *refusal_notes;   /* what the audit log was told */
+    _Atomic uint64_t *lists_paid_until_us; /* the budget of list_queue.h */
 };
 
 /* Before the first fork. */

@@ -52,6 +52,21 @@ void fuzz_begin(void)
 
 /* ---- the two readers of an order ---- */
 
+struct collected {
+    struct order_sink sink;
+    struct {
+        struct str key;
+        struct command_order order;
+    } at[ORDERS_BATCH_MAX];
+};
+
+static void collect(struct order_sink *sink)
+{
+    struct collected *c = container_of(sink, struct collected, sink);
+    c->at[sink->count].key = sink->command.key;
+    c->at[sink->count].order = sink->command.order_place;
+}
+
 static void check_same(const struct command_order *quick, const struct command_order *slow)
 {
     CHECK(str_equal(quick->sale, slow->sale) && str_equal(quick->user, slow->user));
@@ -69,16 +84,18 @@ static void check_same(const struct command_order *quick, const struct command_o
     for (uint32_t i = 0; i < quick->lines_count; i++) {
         CHECK(str_equal(quick->lines[i].sku, slow->lines[i].sku));
         CHECK(quick->lines[i].quantity == slow->lines[i].quantity);
+        CHECK(quick->lines[i].has_price == slow->lines[i].has_price);
+        CHECK(quick->lines[i].unit_price == slow->lines[i].unit_price);
     }
 }
 
 /* The body, less its first byte, ends the first order of a batch: so an order's body makes a good batch. */
 static void compare_batch_readers(struct str body)
 {
-    static struct keyed_order quick[ORDERS_BATCH_MAX], slow[ORDERS_BATCH_MAX];
+    static struct collected quick, slow;
+    quick.sink.add = slow.sink.add = collect;
     struct json_fault fault;
     json_t *trees, *root = NULL;
-    size_t quick_count, slow_count;
     char memory[1];
     struct out batch;
     out_init(&batch, memory, sizeof memory);
@@ -89,12 +106,12 @@ static void compare_batch_readers(struct str body)
     out_bytes(&batch, body.ptr + (body.len > 0), body.len - (body.len > 0));
     out_literal(&batch, "]}");
     struct str text = {batch.data, (uint32_t)batch.size};
-    if (json_orders_read_plain(text, &trees, quick, &quick_count)) {
-        CHECK(json_orders_read(text, &root, slow, &slow_count, &fault) &&
-              quick_count == slow_count);
-        for (size_t i = 0; i < quick_count; i++) {
-            CHECK(str_equal(quick[i].key, slow[i].key));
-            check_same(&quick[i].order, &slow[i].order);
+    if (json_orders_read_plain(text, &trees, &quick.sink)) {
+        CHECK(json_orders_read(text, &root, &slow.sink, &fault) &&
+              quick.sink.count == slow.sink.count);
+        for (size_t i = 0; i < quick.sink.count; i++) {
+            CHECK(str_equal(quick.at[i].key, slow.at[i].key));
+            check_same(&quick.at[i].order, &slow.at[i].order);
         }
     }
     json_decref(trees);

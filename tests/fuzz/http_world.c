@@ -14,6 +14,7 @@
 #include "gateway/api/monitor/order_history.h"
 #include "gateway/api/sales/crowd.h"
 #include "gateway/api/sales/hot_sales.h"
+#include "gateway/api/sales/list_queue.h"
 #include "gateway/api/sales/rejections.h"
 #include "gateway/api/sales/sale_events.h"
 #include "gateway/api/upstream/claims.h"
@@ -436,6 +437,8 @@ struct gateway *http_world_open(void)
     g->request_id_next = 0;
     pace_init(&g->pace, 1, g->workers);
     memset(g->shared->crowd, 0, sizeof *g->shared->crowd);
+    memset(g->catalogues, 0, sizeof g->catalogues);
+    *g->shared->lists_paid_until_us = 0;
     shown_index = 0;
     http_world_commands = http_world_reads = 0;
     g->log_watch = (struct log_watch){.index = 0};
@@ -443,6 +446,7 @@ struct gateway *http_world_open(void)
     waits_start(&g->waits, g->http.loop);
     log_watch_start(&g->log_watch, g->http.loop);
     sale_events_start(g->sale_events);
+    list_queue_start(g->list_queue);
     order_history_start(g->order_history);
     return g;
 }

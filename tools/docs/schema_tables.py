@@ -86,7 +86,7 @@ class SchemaTables:
         self.schemas = schemas
         self.shared = {name for name, uses in collections.Counter(bodies).items() if uses > 1 and self.is_object(name)}
         self.shared |= set(VARIANTS.values())
-        pending = list(bodies)
+        pending = [*bodies, *self.shared]
         while pending:
             used = re.findall(r'"#/components/schemas/(\w+)"', json.dumps(schemas[pending.pop()]))
             found = {ALIASES.get(name, name) for name in used if self.is_object(name)} - self.shared
@@ -161,6 +161,7 @@ class SchemaTables:
 
     def body(self, lead: str, alternatives: list[str]) -> Iterator[str]:
         """Describes the body of a request or response, in a sentence that begins with `lead`."""
+        alternatives = [name_of(choice) for choice in self.schemas[alternatives[0]].get("oneOf", [])] or alternatives
         members = self.schemas[alternatives[0]].get("properties", {})
         if "next_cursor" in members:
             yield f"{lead} a [page](http-api.md#pagination) of {self.type_of(members['items']['items'])} objects."

@@ -27,6 +27,8 @@ PARAMETERS: dict[str, Fields] = {
         "reference": field("Reference",
                            "filter by reference; an unencoded + is read as a space if no order matches the value with the +"),
         "status": field(list_of("OrderStatus"), "filter by these comma-separated statuses", minItems=1),
+        "phase": field(list_of(one_of("scheduled", "eligibility", "waiting", "open", "paused", "closed")),
+                       "filter by these comma-separated phases", minItems=1),
         "outcome": field(one_of("not_drawn"), "list the participants of a finished draw who got no order and did not leave"),
         "from": field(TIME, "only orders created at or after this time"),
         "to": field(TIME, "only orders created before this time"),

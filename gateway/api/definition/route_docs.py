@@ -20,12 +20,25 @@ ORDERS = {
         """
         Reserves units for a buyer until the payment deadline. The [ordering guide](../guides/ordering.md) has an example.
 
-        An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait`. It can still be
-        cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
+        An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait` or is a catalogue.
+        It can still be cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
 
         The response header `Holdfast-Stock` has `available/reserved/sold` of the first order line's SKU right after the
         request, for independent checks. With `SOLD_OUT` it describes the SKU that has too few units, and on a retry the current
         stock. Payments and stock adjustments have this header too.
+
+        #### Carts
+
+        An order of a [catalogue sale](routes.md#catalogue-sales) needs an API key. It can have up to 100 order lines of any
+        SKUs, which are reserved together or not at all. Each can state a `unit_price`, and otherwise costs 0. All order lines
+        of one SKU must state the same price, or none.
+
+        A cart always waits for its [confirmation](routes.md#confirm-the-payment-of-an-order), even if it costs nothing.
+
+        In a replacement or an exchange, a SKU that the cart already holds keeps its price if you omit `unit_price`. Only a
+        replacement can change that price. If the cart has any price above 0, each new SKU must state one.
+
+        In other sales, and with a user token, `unit_price` or more than 16 order lines get 400 `INVALID_REQUEST`.
 
         #### Price protection
 
@@ -49,6 +62,10 @@ ORDERS = {
         A refused order does not affect the others. If the body itself is invalid, the response is 400 and no order is placed.
         If no response arrives, or some items have the status 503 or 504, resend the whole batch. A batch counts as one request
         for [rate limits](limits.md#rate-limits).
+
+        A `unit_price` or more than 16 order lines in a sale that is no catalogue make the whole body invalid. An invalid
+        [cart](routes.md#carts), such as one with two prices for a SKU, gets 400 in its own item, whose `field` is relative to
+        that order.
         """,
         example=r"""
         ```
@@ -285,6 +302,10 @@ PAYMENTS = {
         A [shop system](../guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If
         a problem has the `payment_state` `to_return`, you must refund the money. If it also has a `review_reason`, check the
         payment first, because it may have paid the order.
+
+        To confirm a [cart](routes.md#carts) without prices, send its `order_id` as `payment_id`, an `amount` of 0 and its
+        `currency`. If the cart has expired and cannot get its units back, the response is `ORDER_NOT_PAYABLE`, and no payment
+        to refund is recorded.
         """,
         problems="IDEMPOTENCY_KEY_REUSED (`payment_id` was reported with other values), ARCHIVE_AWAY, BACKLOG_FULL (only late "
                  "or rejected payments), CAPACITY (`payments_to_return`), NOT_FOUND (order), ORDER_NOT_PAYABLE (status), "
@@ -312,6 +333,14 @@ SALES = {
 
         Stock belongs to the SKU, so all sales that offer a SKU share its units. To set units aside for one sale, give them
         their own SKU.
+
+        #### Catalogue sales
+
+        `{"catalogue": true, "currency": "EUR"}` creates a sale that offers every SKU at the prices that each
+        [order](routes.md#carts) states, and need not end. It needs data format 8. A sale cannot change its kind later.
+
+        A catalogue has no offers, page, eligibility, waiting line, strikes or limits per user. A request that sets one of them
+        gets 400 `INVALID_REQUEST`. As with a draft, callers without an API key do not see the sale.
 
         #### Drafts and hidden figures
 
@@ -357,7 +386,14 @@ SALES = {
         therefore go back by that much. A user's own reads and orders are always included.
         """,
         problems="NOT_FOUND"),
-    "listSales": Doc(),
+    "listSales": Doc(
+        """
+        Lists sales in the order of their creation. With `phase`, a page can be short or empty before the end of the list.
+
+        Callers without an API key do not see drafts, rehearsals and catalogues. Their lists also share a
+        [budget](limits.md#public-lists-of-sales), so they can be delayed.
+        """,
+        problems="QUEUE_FULL (without an API key)"),
     "patchSale": Doc(
         """
         The media type is `application/merge-patch+json` or `application/json`.
@@ -378,7 +414,7 @@ SALES = {
         """),
     "putOffer": Doc(
         "The body can omit `sku`, because the path has it.",
-        problems=f"NOT_FOUND (sale), INVALID_REQUEST (more than 64 offers), then {SALE_CHANGE_PROBLEMS}"),
+        problems=f"NOT_FOUND (sale), INVALID_REQUEST (a catalogue, or more than 64 offers), then {SALE_CHANGE_PROBLEMS}"),
     "patchOffer": Doc(
         problems=f"NOT_FOUND (sale, offer), then {SALE_CHANGE_PROBLEMS}",
         example=r"""

@@ -106,6 +106,15 @@ SALE_PUT: Fields = {
     "token_claims": field(list_of("TokenClaimPut"), CLAIMS_ABOUT, maxItems=4),
     "offers!": field(list_of("OfferPut"), "the SKUs to sell, with their prices", minItems=1, maxItems=64),
 }
+CATALOGUE_PUT: Fields = {
+    "catalogue!": field({**FLAG, "const": True}, "the sale is a catalogue; this cannot be changed later"),
+    "opens_at": field(TIME, "the time from which it accepts orders; default: immediately"),
+    "closes_at": field(TIME, "the time at which it ends; default: `9999-01-01T00:00:00Z`"),
+    **{name: SALE_SETTINGS[name]
+       for name in ("title", "currency!", "draft", "payment_timeout_ms", "pending_payment_timeout_ms", "late_payment")},
+    "token_claims": field(list_of("TokenClaimPut"), "a catalogue has none", maxItems=0),
+    "offers": field(list_of("OfferPut"), "a catalogue has none", maxItems=0),
+}
 SALE: Fields = {
     "id!": field("Id", "the sale"),
     "version!": field(INT, "the version of the sale's definition"),
@@ -130,15 +139,19 @@ SALE: Fields = {
     "changed_by": field(TEXT,
                         "with an API key: the name of the API key that made that change, or `holdfastctl` and the user who "
                         "ran it"),
-    "offers!": field(list_of("Offer"), "the SKUs on sale, with their prices and stock"),
+    "offers!": field(list_of("Offer"), "the SKUs on sale, with their prices and stock; empty in a catalogue"),
 }
 CHANGED_FIELDS: Schema = {"type": "object", "additionalProperties": record({"old": {}, "new": {}}),
                           "description": "the changed fields by name, each with `old` and `new`; null means no value"}
 
 # ---- orders ----
 
-LINES = field(list_of(body({"sku!": "Id", "quantity!": field(INT, minimum=1, maximum=QUANTITY_MAX)})),
-              "the order lines; quantities of the same SKU are added up", minItems=1, maxItems=16)
+LINE: Fields = {"sku!": "Id", "quantity!": field(INT, minimum=1, maximum=QUANTITY_MAX)}
+LINES = field(list_of(body(LINE)), "the order lines, of which only a catalogue sale accepts more than 16; quantities of the "
+              "same SKU are added up", minItems=1, maxItems=100)
+UNIT_PRICE = field(INT, "only in a [catalogue sale](routes.md#carts): the price of one unit, in minor units; not `null`",
+                   minimum=0, maximum=PRICE_MAX)
+PRICED_LINES = field(LINES, items=body({**LINE, "unit_price": UNIT_PRICE}))
 AMOUNT_MAX = field(INT, "the highest acceptable total in minor units; a higher total is refused with PRICE_CHANGED",
                    minimum=0)
 # What people write about an order: proto/record/order_text.h.
@@ -177,7 +190,7 @@ CHECKOUT_URL = field(TEXT, "the URL of [your checkout](../guides/checkout.md) fo
 ORDER_POST: Fields = {
     "sale_id!": "Id",
     "user_id": field("UserName", "the buyer. It is required with an API key, and users can send only their own ID"),
-    "lines!": LINES,
+    "lines!": PRICED_LINES,
     **ORDER_TEXTS,
     "if_sold_out": field(one_of("refuse", "line"),
                          "with `line`, the user enters the waiting line if the SKU is sold out; only for orders with one "
@@ -363,6 +376,9 @@ SCHEMAS: dict[str, Schema] = {
     "TokenClaimPut": body(TOKEN_CLAIM, TOKEN_CLAIM_ABOUT),
     "Sale": record(SALE),
     "SalePut": body(SALE_PUT, "`null` selects the default of an optional field. Read-only fields are ignored.", SALE),
+    "CataloguePut": body(CATALOGUE_PUT, "A catalogue sale. Other options of a sale are refused, unless they have the values "
+                         "that `GET` returns.", SALE),
+    "SaleOrCataloguePut": {"oneOf": [schema_of("SalePut"), schema_of("CataloguePut")]},
     "SalePatch": patch(SALE_PUT, SALE, ". `offers` is replaced as a whole"),
     "SaleReopen": body({"closes_at": field(TIME, "the new closing time; default: unchanged", type=["string", "null"])}),
     "SaleControlled": record({
@@ -419,7 +435,11 @@ SCHEMAS: dict[str, Schema] = {
         "order_id!": "OrderId",
         **WHOSE,
         "status!": "OrderStatus",
-        "lines!": field(list_of(record({"sku!": "Id", "quantity!": INT})), "the order lines"),
+        "lines!": field(list_of(record({
+            "sku!": "Id",
+            "quantity!": INT,
+            "unit_price": field(INT, "the price of one unit, if the request stated it"),
+        })), "the order lines"),
         **TOTAL,
         "currency!": "Currency",
         "created_at!": TIME,
@@ -476,9 +496,9 @@ SCHEMAS: dict[str, Schema] = {
         "pay_by": TIME,
     }),
     "OrderCancel": body({"lines": field(LINES, "cancel only these units; the rest becomes a new order")}),
-    "OrderReplace": body({"lines!": LINES, **ORDER_TEXTS, "amount_max": AMOUNT_MAX}),
+    "OrderReplace": body({"lines!": PRICED_LINES, **ORDER_TEXTS, "amount_max": AMOUNT_MAX}),
     "OrderExchange": body({
-        "lines": field(LINES, "all units of the new order; default: those that the order holds"),
+        "lines": field(PRICED_LINES, "all units of the new order; default: those that the order holds"),
         "user_id": field("UserName", "the owner of the new order; default: the present one"),
         "waive_difference": field(FLAG,
                                   "accepts units that cost more than those of a paid order, without a charge", default=False),

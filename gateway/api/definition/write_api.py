@@ -41,7 +41,7 @@ def answers_of(route: Route) -> dict[int, str]:
 
 def needs_body(route: Route) -> bool:
     schema = SCHEMAS[route.body]
-    return "required" in schema or "minProperties" in schema
+    return "required" in schema or "minProperties" in schema or "oneOf" in schema
 
 
 def can_create(route: Route) -> bool:

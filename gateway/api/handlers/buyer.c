@@ -177,7 +177,7 @@ static void got(struct exchange *x, const Holdfast__Response *r)
     struct sale_in_copy copy;
     int64_t now_ms = client_time_ms(x->gateway->client);
     now_ms = now_ms != 0 ? now_ms : r->time_ms;
-    if (r->buyer->sale != NULL && r->buyer->sale->draft && sales_is_public(x)) {
+    if (r->buyer->sale != NULL && sale_needs_key(r->buyer->sale) && sales_is_public(x)) {
         problem_send_missing(x, "sale");
     } else if (is_unknown(r->buyer) && query_plus_settle(x)) {
         return; /* this handler runs again */

@@ -25,7 +25,7 @@ static void put_text(struct json_writer *w, struct str key, const char *value)
 static const Holdfast__Sale *find_draw(struct exchange *x, const Holdfast__Response *r)
 {
     const Holdfast__Sale *s = r->sales->items[0];
-    if (s->draft && sales_is_public(x)) {
+    if (sale_needs_key(s) && sales_is_public(x)) {
         problem_send_missing(x, "sale");
         return NULL;
     }

@@ -10,6 +10,11 @@
 
 /* Who has no API key sees what is announced, unless the administration listener is asked. */
 bool sales_is_public(const struct exchange *x);
+/* To those callers, such a sale does not exist. */
+static inline bool sale_needs_key(const Holdfast__Sale *s)
+{
+    return s->draft || s->catalogue;
+}
 #define SALE_CACHE_CONTROL "public, max-age=1, stale-while-revalidate=5"
 #define PAGE_CACHE_CONTROL "public, max-age=60, stale-while-revalidate=600"
 /* What the page of a sale shows of the shop; s may be NULL. */

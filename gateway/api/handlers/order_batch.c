@@ -11,10 +11,10 @@
 #include "gateway/api/handlers/handlers.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/catalogue_check.h"
 #include "gateway/api/upstream/command_batch.h"
 #include "proto/record/new_id.h"
 
@@ -36,48 +36,68 @@ static void write_order(struct json_writer *w, const struct command *c, const st
     }
 }
 
-static void submit(struct exchange *x, const struct keyed_order *orders, size_t count)
+/* The orders that were read so far. */
+struct reading {
+    struct order_sink sink;
+    struct exchange *exchange;
+    struct command_batch *batch;
+    struct json_fault bad_id; /* a user or key that nothing new can have */
+    json_t *unchecked;        /* catalogue_check.h */
+};
+
+static void add_order(struct order_sink *sink)
 {
-    static const struct command_batch_format format = {write_key, write_order, NULL};
-    struct command_batch *b = command_batch_create(x, count, &format);
-    struct command c = {.kind = COMMAND_ORDER_PLACE, .scope = x->scope};
-    for (size_t i = 0; i < count; i++) {
-        c.key = orders[i].key;
-        c.order_place = orders[i].order;
-        command_batch_add(b, &c);
+    struct reading *r = container_of(sink, struct reading, sink);
+    const struct command_order *o = &sink->command.order_place;
+    char path[32];
+    bool good_user = new_id_is_good(o->user);
+    if (!good_user || !new_id_is_good(sink->command.key)) {
+        snprintf(path, sizeof path, "/orders/%zu", sink->count);
+        json_fault_set(&r->bad_id, path, good_user ? "key" : "user_id",
+                       "Choose another ID: " NEW_ID_RULE ".");
+        return;
     }
-    command_batch_submit(b);
+    if (command_lines_need_catalogue(o->lines, o->lines_count)) {
+        snprintf(path, sizeof path, "/orders/%zu", sink->count);
+        catalogue_check_add(r->exchange, &r->unchecked, o, path);
+    }
+    command_batch_add(r->batch, &sink->command);
 }
 
-/* Returns false after naming a user or key that nothing new can have. */
-static bool check_new(const struct keyed_order *orders, size_t count, struct json_fault *fault)
+static void reading_begin(struct reading *r, struct exchange *x)
 {
-    for (size_t i = 0; i < count; i++) {
-        bool good_user = new_id_is_good(orders[i].order.user);
-        if (!good_user || !new_id_is_good(orders[i].key)) {
-            char path[32];
-            snprintf(path, sizeof path, "/orders/%zu", i);
-            json_fault_set(fault, path, good_user ? "key" : "user_id",
-                           "Choose another ID: " NEW_ID_RULE ".");
-            return false;
-        }
-    }
-    return true;
+    static const struct command_batch_format format = {write_key, write_order, NULL};
+    *r = (struct reading){
+        .sink = {.command = {.kind = COMMAND_ORDER_PLACE, .scope = x->scope}, .add = add_order},
+        .exchange = x,
+        .batch = command_batch_create(x, 1, &format),
+    };
+}
+
+static void reading_discard(struct reading *r)
+{
+    command_batch_free(r->batch);
+    json_decref(r->unchecked);
 }
 
 void orders_batch(struct exchange *x)
 {
-    size_t count;
     struct str body = x->http.request.body;
-    struct keyed_order *orders = malloc(ORDERS_BATCH_MAX * sizeof *orders);
-    CHECK(orders != NULL);
+    struct reading r;
+    reading_begin(&r, x);
     x->fault.set = false;
-    if ((json_orders_read_plain(body, &x->document, orders, &count) ||
-         json_orders_read(body, &x->document, orders, &count, &x->fault)) &&
-        check_new(orders, count, &x->fault)) {
-        submit(x, orders, count);
-    } else {
-        problem_send_fault(x, &x->fault);
+    if (!json_orders_read_plain(body, &x->document, &r.sink)) {
+        reading_discard(&r);
+        reading_begin(&r, x);
+        (void)json_orders_read(body, &x->document, &r.sink, &x->fault);
     }
-    free(orders);
+    if (x->fault.set || r.bad_id.set) {
+        reading_discard(&r);
+        problem_send_fault(x, x->fault.set ? &x->fault : &r.bad_id);
+    } else if (r.unchecked != NULL) {
+        command_batch_free(r.batch);
+        catalogue_check_begin(x, r.unchecked);
+    } else {
+        command_batch_submit(r.batch);
+    }
 }

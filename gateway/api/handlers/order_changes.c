@@ -5,6 +5,7 @@
 #include "gateway/api/request/json_lists.h"
 #include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/catalogue_check.h"
 #include "gateway/api/secrets.h"
 #include "gateway/api/upstream/upstream.h"
 
@@ -44,14 +45,21 @@ static struct str own_user(const struct exchange *x)
     return x->caller.role == ROLE_USER ? str_from(x->caller.name) : (struct str){NULL, 0};
 }
 
+/* False after refusing a user's order lines that only a catalogue accepts. The engine checks those of API keys. */
+static bool may_send_lines(struct exchange *x, const struct command *c)
+{
+    return x->caller.role != ROLE_USER || !catalogue_check_refuse(x, c);
+}
+
 void orders_cancel(struct exchange *x)
 {
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_CANCEL};
     c.order_cancel.order = x->order_id;
     c.order_cancel.user = own_user(x);
-    json_read_lines_or_none(&f, c.order_cancel.lines, &c.order_cancel.lines_count);
-    if (body_is_good(x, &f)) {
+    json_read_lines_or_none(&f, LINES_WITHOUT_PRICES, c.order_cancel.lines,
+                            &c.order_cancel.lines_count);
+    if (body_is_good(x, &f) && may_send_lines(x, &c)) {
         upstream_submit(x, &c, cancelled);
     }
 }
@@ -66,10 +74,11 @@ void orders_replace(struct exchange *x)
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_REPLACE, .order_replace = {.order = x->order_id}};
     c.order_replace.user = own_user(x);
-    json_read_lines(&f, c.order_replace.lines, &c.order_replace.lines_count);
+    json_read_lines(&f, LINES_WITH_PRICES, c.order_replace.lines, &c.order_replace.lines_count);
     json_read_order_texts(&f, c.order_replace.texts);
     json_read_price(&f, &c.order_replace.price);
-    if (body_is_good(x, &f) && orders_may_write(x, c.order_replace.texts)) {
+    if (body_is_good(x, &f) && may_send_lines(x, &c) &&
+        orders_may_write(x, c.order_replace.texts)) {
         upstream_submit(x, &c, replaced);
     }
 }
@@ -98,7 +107,8 @@ void orders_exchange(struct exchange *x)
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_EXCHANGE,
                         .order_exchange = {.order = x->order_id, .restock = true}};
-    json_read_lines_or_none(&f, c.order_exchange.lines, &c.order_exchange.lines_count);
+    json_read_lines_or_none(&f, LINES_WITH_PRICES, c.order_exchange.lines,
+                            &c.order_exchange.lines_count);
     json_read_user(&f, "user_id", false, &c.order_exchange.user);
     json_read_bool(&f, "waive_difference", false, &c.order_exchange.waive_difference);
     json_read_bool(&f, "restock", false, &c.order_exchange.restock);
@@ -108,7 +118,7 @@ void orders_exchange(struct exchange *x)
             f.fault, "", "lines",
             "Send `lines` (the units of the new order), `user_id` (its owner), or both.");
     }
-    if (body_is_good(x, &f)) {
+    if (body_is_good(x, &f) && may_send_lines(x, &c)) {
         upstream_submit(x, &c, exchanged);
     }
 }
@@ -249,7 +259,8 @@ static void refunded(struct exchange *x, const struct command *c, const struct r
 
 static void read_refund(struct json_fields *f, struct command *c)
 {
-    json_read_lines_or_none(f, c->order_refund.lines, &c->order_refund.lines_count);
+    json_read_lines_or_none(f, LINES_WITHOUT_PRICES, c->order_refund.lines,
+                            &c->order_refund.lines_count);
     bool has_lines = c->order_refund.lines_count > 0;
     bool has_amount =
         json_read_int(f, "amount", false, has_lines ? 0 : 1, INT64_MAX, &c->order_refund.amount);

@@ -42,10 +42,13 @@ static struct payment_state state_of_refused(const struct command *c, const stru
 
 static const char *cause_of(const struct reply *r)
 {
-    switch ((int)r->result) {
-    case RESULT_OK:
+    bool cart_stays_expired =
+        r->result == RESULT_ORDER_NOT_PAYABLE && r->order_status == ORDER_EXPIRED;
+    if (r->result == RESULT_OK || cart_stays_expired) {
         return "The payment arrived after the deadline, and the sale's stock, waiting line, "
                "limits or `late_payment` setting prevent accepting it.";
+    }
+    switch ((int)r->result) {
     case RESULT_NOT_FOUND:
         return "No order has this ID.";
     case RESULT_AMOUNT_MISMATCH:

@@ -121,7 +121,7 @@ static bool find_known(const struct exchange *x, struct order_request *r)
     if (!order_requests_find(x, x->params[0], r)) {
         return false;
     }
-    bool kept = r->state == ORDER_REQUEST_ANSWERED && !result_is_try_again(r->reply.result) &&
+    bool kept = r->state == ORDER_REQUEST_ANSWERED && !order_reply_leaves_key_free(&r->reply) &&
                 r->reply.result != RESULT_IDEMPOTENCY_KEY_REUSED;
     return !kept || uv_now(x->gateway->http.loop) < r->answered_ms + TRUSTED_MS;
 }
@@ -193,7 +193,7 @@ static void look(struct exchange *x)
         return;
     }
     if (is_known && known.state == ORDER_REQUEST_ANSWERED &&
-        !result_is_try_again(known.reply.result)) {
+        !order_reply_leaves_key_free(&known.reply)) {
         x->log_index = known.reply.index;
         answer_reply(x, &known.reply, NULL);
         return;

@@ -14,6 +14,7 @@
 #include "gateway/api/request/json_order.h"
 #include "gateway/api/request/query_plus.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/catalogue_check.h"
 #include "gateway/api/sales/early_refusal.h"
 #include "gateway/api/upstream/claims.h"
 #include "gateway/api/upstream/order_requests.h"
@@ -89,7 +90,7 @@ void orders_write_placed(struct json_writer *w, const struct command *c, const s
         bool first =
             true; /* a SKU that comes twice is summed where it came first, as the engine does */
         for (uint32_t j = 0; j < c->order_place.lines_count; j++) {
-            if (str_equal(c->order_place.lines[j].sku, sku)) {
+            if (j == i || str_equal(c->order_place.lines[j].sku, sku)) {
                 quantity += c->order_place.lines[j].quantity;
                 first = first && j >= i;
             }
@@ -98,6 +99,9 @@ void orders_write_placed(struct json_writer *w, const struct command *c, const s
             json_object_begin(w);
             json_put(w, "sku", text, sku);
             json_put(w, "quantity", uint, quantity);
+            if (c->order_place.lines[i].has_price) {
+                json_put(w, "unit_price", int, c->order_place.lines[i].unit_price);
+            }
             json_object_end(w);
         }
     }
@@ -220,6 +224,9 @@ void orders_place(struct exchange *x)
     x->fault.set = false;
     if (!json_order_read_plain(body, o) && !json_order_read(body, &x->document, o, &x->fault)) {
         problem_send_fault(x, &x->fault);
+        return;
+    }
+    if (command_lines_need_catalogue(o->lines, o->lines_count) && !catalogue_check_order(x, o)) {
         return;
     }
     if (!body_settle_user(x, &o->user, "Users can only order for themselves.")) {

@@ -184,7 +184,11 @@ static void put_edited(struct exchange *x, const Holdfast__Sale *s, json_t *docu
     c.sale_put.expected_version = s->version;
     c.sale_put.reopen = x->route->handle == sales_reopen;
     sale_document_read(&f, &c.sale_put, s->currency);
-    if (fault.set) {
+    if ((c.sale_put.catalogue != 0) !=
+        (s->catalogue != 0)) { /* Other faults would follow from it. */
+        struct reply fixed = {.result = RESULT_INVALID, .detail = INVALID_KIND_IS_FIXED};
+        problem_send_reply(x, &fixed);
+    } else if (fault.set) {
         send_fault(x, &fault);
     } else if (sale_definition_equal(&c.sale_put, &present)) {
         x->edit->done(x, &c.sale_put, s->version);

@@ -60,6 +60,12 @@ static void answer(struct exchange *x, const struct command_sale *s, uint64_t ve
 
 static bool put(struct exchange *x, json_t *sale)
 {
+    if (json_is_true(json_object_get(sale, "catalogue"))) {
+        problem_send(x, PROBLEM_INVALID_REQUEST, "path:sale",
+                     "A catalogue sale has no offers. It sells every SKU at the price that the "
+                     "order states.");
+        return false;
+    }
     json_t *offers = json_object_get(sale, "offers");
     size_t at = find(offers, x->params[1]);
     if (at == SALE_OFFERS_MAX) {

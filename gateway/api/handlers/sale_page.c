@@ -17,7 +17,7 @@ const Holdfast__Page *sale_page_of(const Holdfast__Sale *s)
 static void answer(struct exchange *x, const Holdfast__Sale *s)
 {
     bool public = sales_is_public(x);
-    if (s == NULL || (public && s->draft)) {
+    if (s == NULL || (public && sale_needs_key(s))) {
         problem_send_missing(x, "sale");
         return;
     }

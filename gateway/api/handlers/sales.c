@@ -15,29 +15,11 @@ bool sales_is_public(const struct exchange *x)
            (x->caller.role == ROLE_ANYONE || x->caller.role == ROLE_USER);
 }
 
-static void listed(struct exchange *x, const Holdfast__Response *r)
-{
-    struct json_writer w = reads_page_begin(x);
-    for (size_t i = 0; i < r->sales->n_items; i++) {
-        const Holdfast__Sale *s = r->sales->items[i];
-        if ((!s->draft && !s->rehearsal) || !sales_is_public(x)) {
-            sale_document_write(&w, s, sales_is_public(x), client_time_ms(x->gateway->client));
-        }
-    }
-    reads_put_time(x, r->time_ms);
-    reads_page_end(x, &w, r);
-}
-
-void sales_list(struct exchange *x)
-{
-    reads_list(x, 0, listed);
-}
-
 static void got(struct exchange *x, const Holdfast__Response *r)
 {
     const Holdfast__Sale *s = r->sales->items[0];
     bool public = sales_is_public(x);
-    if (public && s->draft) {
+    if (public && sale_needs_key(s)) {
         problem_send_missing(x, "sale");
         return;
     }
@@ -47,7 +29,7 @@ static void got(struct exchange *x, const Holdfast__Response *r)
     reads_put_time(x, r->time_ms);
     /* Anyone may read it and everybody does in the last minute: a cache in front may answer for us,
      * but not with what only operators may see, nor in place of the leader. */
-    bool secret = !public && (s->draft || s->figures_hidden || s->changed_ms != 0);
+    bool secret = !public && (sale_needs_key(s) || s->figures_hidden || s->changed_ms != 0);
     bool strong = str_equal(exchange_query(x, "consistency"), STR_LITERAL("strong"));
     response_field(x, "Cache-Control",
                    secret || strong ? STR_LITERAL("no-store") : STR_LITERAL(SALE_CACHE_CONTROL));

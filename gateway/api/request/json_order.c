@@ -88,6 +88,13 @@ static bool take_price(struct cursor *c, struct command_price *out)
     return good;
 }
 
+static bool take_unit_price(struct cursor *c, struct command_line *line)
+{
+    bool is_first = !line->has_price;
+    line->has_price = true;
+    return is_first && (take(c, '0') || take_number(c, UNIT_PRICE_MAX, &line->unit_price));
+}
+
 static bool take_line(struct cursor *c, struct command_line *line)
 {
     if (!take(c, '{')) {
@@ -98,9 +105,14 @@ static bool take_line(struct cursor *c, struct command_line *line)
         if (!take_string(c, &key) || !take(c, ':')) {
             return false;
         }
-        bool good = str_equal(key, STR_LITERAL("sku")) ? take_id(c, &line->sku)
-                                                       : str_equal(key, STR_LITERAL("quantity")) &&
-                                                             take_quantity(c, &line->quantity);
+        bool good;
+        if (str_equal(key, STR_LITERAL("sku"))) {
+            good = take_id(c, &line->sku);
+        } else if (str_equal(key, STR_LITERAL("quantity"))) {
+            good = take_quantity(c, &line->quantity);
+        } else {
+            good = str_equal(key, STR_LITERAL("unit_price")) && take_unit_price(c, line);
+        }
         if (!good) {
             return false;
         }
@@ -177,8 +189,18 @@ bool json_order_read_plain(struct str body, struct command_order *out)
     return take_order(&c, out, NULL) && is_at_end(&c);
 }
 
-void json_read_lines(struct json_fields *f, struct command_line lines[static ORDER_LINES_MAX],
-                     uint8_t *count)
+/* Unlike elsewhere, null does not stand for the default: a price that the shop failed to look up must not become 0. */
+static void read_unit_price(struct json_fields *f, struct command_line *line)
+{
+    if (json_is_null(json_object_get(f->object, "unit_price"))) {
+        json_fault_set(f->fault, f->path, "unit_price",
+                       "This field must be an integer, or omitted.");
+    }
+    line->has_price = json_read_int(f, "unit_price", false, 0, UNIT_PRICE_MAX, &line->unit_price);
+}
+
+void json_read_lines(struct json_fields *f, enum json_lines kind,
+                     struct command_line lines[static ORDER_LINES_MAX], uint8_t *count)
 {
     json_t *array = json_read_objects(f, "lines", 1, ORDER_LINES_MAX);
     *count = 0;
@@ -188,13 +210,16 @@ void json_read_lines(struct json_fields *f, struct command_line lines[static ORD
         lines[i] = (struct command_line){.has_price = false};
         json_read_id(&l, "sku", true, &lines[i].sku);
         json_read_int(&l, "quantity", true, 1, QUANTITY_MAX, &quantity);
+        if (kind == LINES_WITH_PRICES) {
+            read_unit_price(&l, &lines[i]);
+        }
         json_read_end(&l);
         lines[i].quantity = (uint32_t)quantity;
         *count = (uint8_t)(i + 1);
     }
 }
 
-void json_read_lines_or_none(struct json_fields *f,
+void json_read_lines_or_none(struct json_fields *f, enum json_lines kind,
                              struct command_line lines[static ORDER_LINES_MAX], uint8_t *count)
 {
     json_t *given = json_object_get(f->object, "lines");
@@ -202,7 +227,7 @@ void json_read_lines_or_none(struct json_fields *f,
     if (given == NULL || json_is_null(given)) {
         json_read_over(f, "lines");
     } else {
-        json_read_lines(f, lines, count);
+        json_read_lines(f, kind, lines, count);
     }
 }
 
@@ -256,7 +281,7 @@ static void read_order(struct json_fields *f, struct command_order *out, bool ne
     json_read_id(f, "sale_id", true, &out->sale);
     json_read_user(f, "user_id", needs_user, &out->user);
     json_read_order_texts(f, out->texts);
-    json_read_lines(f, out->lines, &out->lines_count);
+    json_read_lines(f, LINES_WITH_PRICES, out->lines, &out->lines_count);
     read_if_sold_out(f, out);
     json_read_price(f, &out->price);
     json_read_extras(f, &out->extras);
@@ -277,10 +302,10 @@ bool json_order_read(struct str body, json_t **root, struct command_order *out,
     return !fault->set;
 }
 
-static void read_keyed_order(struct json_fields *f, struct keyed_order *out)
+static void read_keyed_order(struct json_fields *f, struct command *out)
 {
     json_read_batch_key(f, &out->key);
-    read_order(f, &out->order, true);
+    read_order(f, &out->order_place, true);
     json_read_end(f);
 }
 
@@ -304,11 +329,12 @@ static struct str take_braces(struct cursor *c)
 }
 
 /* One order of a batch, so that an escape in it does not send all others to jansson. Its tree joins *trees. */
-static bool take_keyed_order(struct cursor *c, json_t **trees, struct keyed_order *out)
+static bool take_keyed_order(struct cursor *c, json_t **trees, struct command *out)
 {
     struct cursor plain = *c;
     out->key = (struct str){NULL, 0};
-    if (take_order(&plain, &out->order, &out->key) && out->key.len > 0 && out->order.user.len > 0) {
+    if (take_order(&plain, &out->order_place, &out->key) && out->key.len > 0 &&
+        out->order_place.user.len > 0) {
         *c = plain;
         return true;
     }
@@ -321,17 +347,20 @@ static bool take_keyed_order(struct cursor *c, json_t **trees, struct keyed_orde
     return json_array_append_new(*trees, tree) == 0 && !fault.set;
 }
 
-bool json_orders_read_plain(struct str body, json_t **root, struct keyed_order *orders,
-                            size_t *count)
+bool json_orders_read_plain(struct str body, json_t **root, struct order_sink *sink)
 {
     struct cursor c = {body.ptr, body.ptr + body.len};
     struct str name;
     *root = NULL;
-    *count = 0;
+    sink->count = 0;
     bool good = take(&c, '{') && take_string(&c, &name) && str_equal(name, STR_LITERAL("orders")) &&
                 take(&c, ':') && take(&c, '[');
     do {
-        good = good && *count < ORDERS_BATCH_MAX && take_keyed_order(&c, root, &orders[(*count)++]);
+        good = good && sink->count < ORDERS_BATCH_MAX && take_keyed_order(&c, root, &sink->command);
+        if (good) {
+            sink->add(sink);
+            sink->count++;
+        }
     } while (good && take(&c, ','));
     if (good && take(&c, ']') && take(&c, '}') && is_at_end(&c)) {
         return true;
@@ -341,17 +370,20 @@ bool json_orders_read_plain(struct str body, json_t **root, struct keyed_order *
     return false;
 }
 
-bool json_orders_read(struct str body, json_t **root, struct keyed_order *orders, size_t *count,
+bool json_orders_read(struct str body, json_t **root, struct order_sink *sink,
                       struct json_fault *fault)
 {
     struct json_fields f;
     json_read_body(body, root, &f, fault);
     json_t *array = json_read_objects(&f, "orders", 1, ORDERS_BATCH_MAX);
-    *count = 0;
+    sink->count = 0;
     for (size_t i = 0; array != NULL && !fault->set && i < json_array_size(array); i++) {
         struct json_fields o = json_read_element(&f, "orders", array, i);
-        read_keyed_order(&o, &orders[i]);
-        *count = i + 1;
+        read_keyed_order(&o, &sink->command);
+        if (!fault->set) {
+            sink->add(sink);
+            sink->count++;
+        }
     }
     json_read_end(&f);
     return !fault->set;

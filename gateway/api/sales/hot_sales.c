@@ -82,6 +82,22 @@ struct hot_sales {
     struct sale_copy copies[PLACES];
 };
 
+struct rendering *rendering_create(struct str body)
+{
+    struct rendering *r = check_calloc(1, sizeof *r + body.len);
+    memcpy(r->bytes, body.ptr, body.len);
+    r->size = body.len;
+    r->holders = 1;
+    return r;
+}
+
+void rendering_lend(struct rendering *r, struct exchange *x)
+{
+    r->holders++;
+    x->rendering = r;
+    out_lend(&x->http.body, r->bytes, r->size);
+}
+
 void rendering_release(struct rendering *r)
 {
     if (r != NULL && --r->holders == 0) {
@@ -113,10 +129,7 @@ static struct rendering *render(Holdfast__Sale *s, const struct sale_reading *re
     out_init(&body, memory, sizeof memory);
     struct json_writer w = json_writer_init(&body);
     sale_document_write(&w, s, true, now_ms);
-    struct rendering *r = check_calloc(1, sizeof *r + body.size);
-    memcpy(r->bytes, body.data, body.size);
-    r->size = body.size;
-    r->holders = 1;
+    struct rendering *r = rendering_create((struct str){body.data, (uint32_t)body.size});
     r->sale = s;
     r->outline = sale_outline_hash(s);
     r->has_sold_out = sale_outline_has_sold_out(s);
@@ -213,7 +226,7 @@ static void take_response(struct sale_copy *copy, const Holdfast__Response *resp
     if (sale != NULL) {
         claims_learn(g, sale);
     }
-    sale = sale != NULL && !sale->draft ? sale : NULL;
+    sale = sale != NULL && !sale_needs_key(sale) ? sale : NULL;
     if (sale_copies_put(g->shared->sale_copies, &reading, sale, &g->shared->sales_shown->sales_seen,
                         &copy->serial)) {
         replace(copy, &reading, sale != NULL ? copy_sale(sale) : NULL);

@@ -68,6 +68,9 @@ void hot_sales_note_exists(struct hot_sales *h, struct str id);
 void hot_sales_note_read(struct hot_sales *h, const Holdfast__Sale *s, uint64_t index);
 void hot_sales_note_write(struct hot_sales *h, const struct command *c, const struct reply *r);
 
+/* For any other body that many get: a copy of it, which the caller releases after lending it to their exchanges. */
+struct rendering *rendering_create(struct str body);
+void rendering_lend(struct rendering *r, struct exchange *x);
 /* An exchange that got these bytes has ended. NULL is allowed. */
 void rendering_release(struct rendering *r);
 

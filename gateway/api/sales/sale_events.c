@@ -176,7 +176,7 @@ static void read_cb(struct client_call *call, enum client_outcome outcome,
     const Holdfast__Sale *sale;
     if (upstream_take_sale(outcome, response, &sale)) {
         ch->read_ms = uv_now(ch->owner->gateway->http.loop);
-        ch->there = sale != NULL && !sale->draft;
+        ch->there = sale != NULL && !sale_needs_key(sale);
         if (ch->there) {
             take_sale(ch, sale, response->index);
         } else {

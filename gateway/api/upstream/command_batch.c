@@ -27,11 +27,11 @@ struct batch_item {
 struct command_batch {
     struct exchange *exchange;
     const struct command_batch_format *format;
-    size_t count, left;
+    size_t count, capacity, left;
     bool has_refusals;
     struct out commands; /* encoded, one behind the other */
     char commands_memory[EXCHANGE_COMMAND_INLINE];
-    struct batch_item items[];
+    struct batch_item *items;
 };
 
 static void begin_problem(struct json_writer *w, enum problem problem)
@@ -98,12 +98,13 @@ static void answer(const struct command_batch *b)
     body_send(x, &w, 200);
 }
 
-static void batch_free(struct command_batch *b)
+void command_batch_free(struct command_batch *b)
 {
     for (size_t i = 0; b->has_refusals && i < b->count; i++) {
         free(b->items[i].refusal_detail);
     }
     out_close(&b->commands);
+    free(b->items);
     free(b);
 }
 
@@ -116,7 +117,7 @@ static void settle(struct command_batch *b)
     }
     exchange_enter(x, HELD_BY_SUBMIT);
     answer(b);
-    batch_free(b);
+    command_batch_free(b);
     exchange_leave(x);
 }
 
@@ -144,7 +145,9 @@ static void submit_cb(struct client_submit *submit, enum client_outcome outcome,
 struct command_batch *command_batch_create(struct exchange *x, size_t count,
                                            const struct command_batch_format *format)
 {
-    struct command_batch *b = check_malloc(sizeof *b + count * sizeof b->items[0]);
+    struct command_batch *b = check_malloc(sizeof *b);
+    b->capacity = count > 0 ? count : 1;
+    b->items = check_malloc(b->capacity * sizeof b->items[0]);
     b->exchange = x;
     b->format = format;
     b->count = 0;
@@ -156,10 +159,18 @@ struct command_batch *command_batch_create(struct exchange *x, size_t count,
 /* All are encoded before the first is submitted, for the memory moves while it grows. */
 void command_batch_add(struct command_batch *b, const struct command *c)
 {
+    if (b->count == b->capacity) {
+        b->capacity *= 2;
+        b->items = check_realloc(b->items, b->capacity * sizeof b->items[0]);
+    }
     struct batch_item *item = &b->items[b->count++];
     item->batch = b;
     item->refusal_detail = NULL;
     item->command_size = command_encode(c, out_reserve(&b->commands, COMMAND_ROOM), COMMAND_ROOM);
+    if (item->command_size == 0) { /* a long cart */
+        item->command_size =
+            command_encode(c, out_reserve(&b->commands, COMMAND_SIZE_MAX), COMMAND_SIZE_MAX);
+    }
     CHECK(item->command_size > 0);
     out_grow(&b->commands, item->command_size);
 }
@@ -167,8 +178,8 @@ void command_batch_add(struct command_batch *b, const struct command *c)
 void command_batch_add_refused(struct command_batch *b, const struct command *c,
                                enum problem problem, const char *detail)
 {
-    struct batch_item *item = &b->items[b->count];
     command_batch_add(b, c);
+    struct batch_item *item = &b->items[b->count - 1];
     item->refusal = problem;
     item->refusal_detail = strdup(detail);
     CHECK(item->refusal_detail != NULL);
@@ -182,6 +193,10 @@ void command_batch_submit(struct command_batch *b)
     const struct command_author *author = author_of(x);
     const uint8_t *command = (const uint8_t *)b->commands.data;
     b->left = count;
+    if (count > 0 && count < b->capacity) {
+        b->items = check_realloc(b->items, count * sizeof b->items[0]);
+        b->capacity = count;
+    }
     for (size_t i = 0; i < count; i++) {
         struct batch_item *o = &b->items[i];
         o->command = command;
@@ -203,6 +218,6 @@ void command_batch_submit(struct command_batch *b)
         exchange_hold(x, HELD_BY_SUBMIT);
     } else { /* Nothing was submitted. */
         answer(b);
-        batch_free(b);
+        command_batch_free(b);
     }
 }

@@ -20,7 +20,7 @@ struct command_batch_format {
     const char *(*explain)(const struct reply *r);
 };
 
-/* Returns a batch for exactly `count` commands. format is lent until the response. */
+/* Returns a batch with room for `count` commands, which grows if more are added. format is lent until the response. */
 struct command_batch *command_batch_create(struct exchange *x, size_t count,
                                            const struct command_batch_format *format);
 /* The command must be well-formed. It is copied. */
@@ -30,5 +30,7 @@ void command_batch_add_refused(struct command_batch *b, const struct command *c,
                                enum problem problem, const char *detail);
 /* Submits the commands. After the last reply, it sends the response and frees the batch. */
 void command_batch_submit(struct command_batch *b);
+/* Instead of command_batch_submit. */
+void command_batch_free(struct command_batch *b);
 
 #endif

@@ -191,7 +191,7 @@ static struct order_request_slot *add(struct order_requests *o, struct str scope
 /* What the same request gets whenever it is sent again. */
 static bool is_for_good(enum client_outcome outcome, const struct reply *reply)
 {
-    return outcome == CLIENT_OK && !result_is_try_again(reply->result);
+    return outcome == CLIENT_OK && !order_reply_leaves_key_free(reply);
 }
 
 static bool has_failed(const struct order_request *r)

@@ -11,7 +11,7 @@
 
 enum order_request_state {
     ORDER_REQUEST_PENDING,
-    ORDER_REQUEST_ANSWERED, /* reply is there; result_is_try_again: as FAILED */
+    ORDER_REQUEST_ANSWERED, /* reply is there; order_reply_leaves_key_free: as FAILED */
     ORDER_REQUEST_FAILED,   /* nothing happened, and the same request may have succeeded since */
     ORDER_REQUEST_UNKNOWN,  /* may have happened: ask the engine */
 };
@@ -33,6 +33,12 @@ struct order_request {
     size_t slot;                  /* for order_requests_wait, … */
     uint64_t since_ms;            /* … as is the uv_now of the latest attempt */
 };
+
+/* Whether the same key can still get another outcome after this reply. */
+static inline bool order_reply_leaves_key_free(const struct reply *r)
+{
+    return result_is_try_again(r->result) || (r->result == RESULT_INVALID && r->detail != 0);
+}
 
 /* Before the first fork. */
 struct order_requests *order_requests_create(unsigned workers);

@@ -80,16 +80,28 @@ void reads_put_next(struct exchange *x, const char *cursor)
     out_literal(f, ">; rel=\"next\"\r\n");
 }
 
-void reads_page_end(struct exchange *x, struct json_writer *w, const Holdfast__Response *response)
+void reads_page_close(struct json_writer *w, const Holdfast__Response *response)
 {
     json_array_end(w);
     if (response->next_cursor[0] != '\0') {
         json_put(w, "next_cursor", text, str_from(response->next_cursor));
-        reads_put_next(x, response->next_cursor);
     }
     json_object_end(w);
+}
+
+void reads_page_send(struct exchange *x, const Holdfast__Response *response)
+{
+    if (response->next_cursor[0] != '\0') {
+        reads_put_next(x, response->next_cursor);
+    }
     response_field(x, "Cache-Control", STR_LITERAL("no-store"));
     response_send(x, 200);
+}
+
+void reads_page_end(struct exchange *x, struct json_writer *w, const Holdfast__Response *response)
+{
+    reads_page_close(w, response);
+    reads_page_send(x, response);
 }
 
 void reads_answer_page(struct exchange *x, const Holdfast__Response *response)

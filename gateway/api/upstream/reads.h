@@ -17,6 +17,9 @@ void reads_list(struct exchange *x, unsigned how, exchange_response_cb done);
 /* Begins {"items": [ … and ends it with next_cursor and a Link to the next page. */
 struct json_writer reads_page_begin(struct exchange *x);
 void reads_page_end(struct exchange *x, struct json_writer *w, const Holdfast__Response *response);
+/* The two halves of it, for a body that many get. */
+void reads_page_close(struct json_writer *w, const Holdfast__Response *response);
+void reads_page_send(struct exchange *x, const Holdfast__Response *response);
 /* The Link alone. */
 void reads_put_next(struct exchange *x, const char *cursor);
 

@@ -15,6 +15,7 @@
 #include "base/failpoint.h"
 #include "gateway/api/monitor/trace.h"
 #include "gateway/api/response.h"
+#include "gateway/api/sales/catalogue_check.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/author.h"
 #include "proto/command/command.h"
@@ -182,10 +183,20 @@ void upstream_put_fields(struct exchange *x, const struct command *c, const stru
     add_witness(x, c, r);
 }
 
+/* In a cluster without catalogues, raising the format would not make such a change of an order valid. */
+static bool refuse_cart(struct exchange *x, const struct command *c)
+{
+    enum client_outcome outcome = x->command.outcome;
+    return (outcome == CLIENT_UNSUPPORTED || outcome == CLIENT_MALFORMED) &&
+           catalogue_is_unsupported(x->gateway) && catalogue_check_refuse(x, c);
+}
+
 bool upstream_succeeded(struct exchange *x, const struct command *c, const struct reply *r)
 {
     if (r == NULL) {
-        upstream_answer_outcome(x, x->command.outcome, x->command.submit.retry_after_ms);
+        if (!refuse_cart(x, c)) {
+            upstream_answer_outcome(x, x->command.outcome, x->command.submit.retry_after_ms);
+        }
         return false;
     }
     upstream_put_fields(x, c, r);

@@ -65,6 +65,8 @@ void upstream_note_write(const struct exchange *x, const struct command *c, cons
  * UPSTREAM_ALL, it gets refusals, too, and NULL if no node has answered. */
 void upstream_read(struct exchange *x, Holdfast__Request__BodyCase what, void *message,
                    unsigned how, exchange_response_cb done);
+/* For a request that waits before its read. False after refusing the consistency that the query names. */
+bool upstream_check_consistency(struct exchange *x);
 /* For calls that no exchange makes. */
 Holdfast__Request upstream_request(Holdfast__Request__BodyCase what, void *message);
 

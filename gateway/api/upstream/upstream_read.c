@@ -345,6 +345,14 @@ static bool read_consistency(struct exchange *x, Holdfast__Request *request, uin
     return true;
 }
 
+bool upstream_check_consistency(struct exchange *x)
+{
+    Holdfast__Request unused = HOLDFAST__REQUEST__INIT;
+    uint64_t target;
+    x->read.how = 0;
+    return read_consistency(x, &unused, &target);
+}
+
 static void stop_at_shutdown(struct exchange *x, const Holdfast__Request *request)
 {
     struct gateway *g = x->gateway;

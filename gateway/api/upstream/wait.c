@@ -8,6 +8,20 @@ static struct exchange *exchange_of_timer(struct timer *t)
     return container_of(t, struct exchange, wait.timer);
 }
 
+static void list_enter(struct exchange *x, struct waiters *list)
+{
+    x->wait.list = list;
+    if (list != NULL) {
+        x->wait.prev = NULL;
+        x->wait.next = list->first;
+        if (list->first != NULL) {
+            list->first->wait.prev = x;
+        }
+        list->first = x;
+        list->count++;
+    }
+}
+
 static void list_leave(struct exchange *x)
 {
     struct waiters *list = x->wait.list;
@@ -61,20 +75,17 @@ void wait_begin(struct exchange *x, uint64_t until_ms, struct waiters *list,
     uint64_t now = uv_now(w->timer.loop);
     exchange_hold(x, HELD_BY_WAIT);
     x->wait.woken = woken;
-    x->wait.list = list;
-    if (list != NULL) {
-        x->wait.prev = NULL;
-        x->wait.next = list->first;
-        if (list->first != NULL) {
-            list->first->wait.prev = x;
-        }
-        list->first = x;
-        list->count++;
-    }
+    list_enter(x, list);
     timer_heap_put(&w->heap, &x->wait.timer, until_ms > now ? until_ms : now + 1);
     if (timer_heap_first(&w->heap) == &x->wait.timer) {
         arm(w);
     }
+}
+
+void wait_move(struct exchange *x, struct waiters *list)
+{
+    list_leave(x);
+    list_enter(x, list);
 }
 
 void wait_cancel(struct exchange *x)

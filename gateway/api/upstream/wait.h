@@ -34,6 +34,8 @@ struct waits {
  * once, never from within this call. The exchange is held meanwhile. One wait at a time. */
 void wait_begin(struct exchange *x, uint64_t until_ms, struct waiters *list,
                 void (*woken)(struct exchange *x));
+/* Puts an exchange that waits into another list. */
+void wait_move(struct exchange *x, struct waiters *list);
 /* Does not call woken. Idempotent. */
 void wait_cancel(struct exchange *x);
 /* Wakes all who wait now. */

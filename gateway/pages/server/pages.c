@@ -219,7 +219,7 @@ static void answer_sale(struct exchange *x, const Holdfast__Sale *sale)
     struct gateway *g = x->gateway;
     const struct page_file *f = find(STR_LITERAL("sale.html"));
     CHECK(f != NULL);
-    sale = sale != NULL && !sale->draft ? sale : NULL;
+    sale = sale != NULL && !sale_needs_key(sale) ? sale : NULL;
     Holdfast__Page page = *sale_page_of(sale);
     drop_if_forbidden(g, &page.picture_url);
     drop_if_forbidden(g, &page.logo_url);

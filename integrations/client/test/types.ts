@@ -19,6 +19,12 @@ export async function calls(holdfast: Holdfast): Promise<unknown[]> {
         path: { sale: "s" },
         body: { currency: "EUR", opens_at: time, closes_at: time, offers: [{ sku: "a", unit_price: 1 }] },
     })
+    await holdfast.call("putSale", { path: { sale: "s" }, body: { catalogue: true, currency: "EUR" } })
+    await holdfast.placeOrder({ sale_id: "s", lines: [{ sku: "a", quantity: 1, unit_price: 1 }] })
+    // @ts-expect-error only a catalogue needs no times and offers
+    await holdfast.call("putSale", { path: { sale: "s" }, body: { currency: "EUR" } })
+    // @ts-expect-error a refund states no prices
+    await holdfast.call("refundOrder", { path, body: { lines: [{ sku: "a", quantity: 1, unit_price: 1 }] } })
     // @ts-expect-error the path is missing
     await holdfast.call("getOrder")
     // @ts-expect-error the body is missing

@@ -36,6 +36,12 @@ foreach name : ['order_totals', 'order_exchanges']
     suite: 'main', timeout: 300, depends: [first_format, format_5, holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
+test('catalogue_http', find_program('python3'), args: [files('catalogue_http.py'), holdfast_gateway, holdfastd],
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+
+test('sale_lists', find_program('python3'), args: [files('sale_lists.py'), meson.project_build_root()],
+  suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+
 test('gateway_https', find_program('python3'), args: [files('gateway_https.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 

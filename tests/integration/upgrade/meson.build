@@ -45,6 +45,9 @@ foreach release : ['3e526ac3', '230a38fc', 'ebd44226']
     depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 endforeach
 
+test('upgrade-carts', find_program('python3'), args: [files('upgrade_carts.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
+
 test('upgrade-counts', find_program('python3'), args: [files('upgrade_counts.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
 

@@ -13,7 +13,7 @@
 #include "gateway/api/request/json_order.h"
 #include "proto/json/json_plain.h"
 
-#define PLAIN_SEEDS 7
+#define PLAIN_SEEDS 9
 static const char *const seeds[] = {
     "{\"sale_id\":\"s1\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
     ("{\"user_id\":\"u-7@x\",\"sale_id\":\"s1\","
@@ -25,7 +25,15 @@ static const char *const seeds[] = {
      "dich\",\"lines\":[{\"sku\":\"\xE7\xA5\xA8\",\"quantity\":1}]}"),
     ("{\"sale_id\":\"s1\",\"note\":\"{\xF0\x9F\x8E\x81} "
      "x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}"),
+    ("{\"sale_id\":\"s1\","
+     "\"lines\":[{\"sku\":\"A\",\"quantity\":1,\"unit_price\":0}]}"),
+    ("{\"sale_id\":\"s1\","
+     "\"lines\":[{\"sku\":\"A\",\"quantity\":1,\"unit_price\":100000000000}]}"),
     /* not plain */
+    ("{\"sale_id\":\"s1\","
+     "\"lines\":[{\"sku\":\"A\",\"quantity\":1,\"unit_price\":01}]}"),
+    ("{\"sale_id\":\"s1\","
+     "\"lines\":[{\"sku\":\"A\",\"quantity\":1,\"unit_price\":0,\"unit_price\":1}]}"),
     ("{\"sale_id\":\"s1\",\"extras\":[{\"label\":\"Tax\",\"amount\":9}],"
      "\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}"),
     "{\"sale_id\":\"s1\",\"note\":\" x\",\"lines\":[{\"sku\":\"A\",\"quantity\":1}]}",
@@ -46,6 +54,21 @@ static const char *const seeds[] = {
     "{\"sale_id\":\"s1\",\"lines\":[{\"sku\":\"A\",\"quantity\":1},]}",
 };
 
+struct collected {
+    struct order_sink sink;
+    struct {
+        struct str key;
+        struct command_order order;
+    } at[ORDERS_BATCH_MAX];
+};
+
+static void collect(struct order_sink *sink)
+{
+    struct collected *c = container_of(sink, struct collected, sink);
+    c->at[sink->count].key = sink->command.key;
+    c->at[sink->count].order = sink->command.order_place;
+}
+
 static void expect_same(const struct command_order *plain, const struct command_order *full)
 {
     assert_true(str_equal(plain->sale, full->sale));
@@ -65,6 +88,8 @@ static void expect_same(const struct command_order *plain, const struct command_
     for (uint32_t i = 0; i < plain->lines_count; i++) {
         assert_true(str_equal(plain->lines[i].sku, full->lines[i].sku));
         assert_int_equal(plain->lines[i].quantity, full->lines[i].quantity);
+        assert_int_equal(plain->lines[i].has_price, full->lines[i].has_price);
+        assert_int_equal(plain->lines[i].unit_price, full->lines[i].unit_price);
     }
 }
 
@@ -99,7 +124,7 @@ static void test_usual_bodies_are_plain(void **state)
 
 static void test_lines_limit(void **state)
 {
-    char body[2048] = "{\"sale_id\":\"s\",\"lines\":[";
+    char body[32 * ORDER_LINES_MAX] = "{\"sale_id\":\"s\",\"lines\":[";
     struct command_order order;
     struct json_fault fault;
     json_t *root;
@@ -211,7 +236,8 @@ static void test_mutations(void **state)
 /* The same bodies as the orders of a batch. Unless its frame is changed, both readers take the same batches. */
 static void test_batches(void **state)
 {
-    static struct keyed_order plain[ORDERS_BATCH_MAX], full[ORDERS_BATCH_MAX];
+    static struct collected plain, full;
+    plain.sink.add = full.sink.add = collect;
     struct prng random = prng_init(2);
     unsigned taken = 0, mixed = 0;
     (void)state;
@@ -219,7 +245,7 @@ static void test_batches(void **state)
         char body[2048] = "{\"orders\":[";
         struct json_fault fault;
         json_t *root, *trees;
-        size_t plain_count, full_count, size = strlen(body);
+        size_t size = strlen(body);
         for (uint64_t left = 1 + prng_below(&random, 3); left > 0; left--) {
             const char *seed = seeds[prng_below(&random, ARRAY_COUNT(seeds))];
             size += (size_t)snprintf(body + size, 512, "{\"key\":\"k1\",\"user_id\":\"u\",%s%s",
@@ -228,19 +254,19 @@ static void test_batches(void **state)
         bool mutated = round % 4 != 0;
         struct str s = {body,
                         (uint32_t)(mutated ? mutate(&random, body, size, sizeof body) : size)};
-        bool good = json_orders_read(s, &root, full, &full_count, &fault);
-        if (json_orders_read_plain(s, &trees, plain, &plain_count)) {
+        bool good = json_orders_read(s, &root, &full.sink, &fault);
+        if (json_orders_read_plain(s, &trees, &plain.sink)) {
             if (!good) {
                 fail_msg("taken by the plain reader only (%s): %.*s", fault.detail, (int)s.len,
                          body);
             }
-            assert_int_equal(plain_count, full_count);
-            for (size_t i = 0; i < plain_count; i++) {
-                assert_true(str_equal(plain[i].key, full[i].key));
-                expect_same(&plain[i].order, &full[i].order);
+            assert_int_equal(plain.sink.count, full.sink.count);
+            for (size_t i = 0; i < plain.sink.count; i++) {
+                assert_true(str_equal(plain.at[i].key, full.at[i].key));
+                expect_same(&plain.at[i].order, &full.at[i].order);
             }
             taken++;
-            mixed += trees != NULL && json_array_size(trees) < plain_count;
+            mixed += trees != NULL && json_array_size(trees) < plain.sink.count;
         } else {
             assert_true(trees == NULL && (mutated || !good));
         }

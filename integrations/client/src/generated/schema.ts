@@ -34,12 +34,25 @@ export interface paths {
          * Place an order
          * @description Reserves units for a buyer until the payment deadline. The ordering guide (docs/guides/ordering.md) has an example.
          *
-         *     An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait`. It can still be
-         *     cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
+         *     An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait` or is a catalogue.
+         *     It can still be cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
          *
          *     The response header `Holdfast-Stock` has `available/reserved/sold` of the first order line's SKU right after the
          *     request, for independent checks. With `SOLD_OUT` it describes the SKU that has too few units, and on a retry the current
          *     stock. Payments and stock adjustments have this header too.
+         *
+         *     #### Carts
+         *
+         *     An order of a catalogue sale (docs/reference/routes.md) needs an API key. It can have up to 100 order lines of any
+         *     SKUs, which are reserved together or not at all. Each can state a `unit_price`, and otherwise costs 0. All order lines
+         *     of one SKU must state the same price, or none.
+         *
+         *     A cart always waits for its confirmation (docs/reference/routes.md), even if it costs nothing.
+         *
+         *     In a replacement or an exchange, a SKU that the cart already holds keeps its price if you omit `unit_price`. Only a
+         *     replacement can change that price. If the cart has any price above 0, each new SKU must state one.
+         *
+         *     In other sales, and with a user token, `unit_price` or more than 16 order lines get 400 `INVALID_REQUEST`.
          *
          *     #### Price protection
          *
@@ -106,6 +119,14 @@ export interface paths {
          *
          *     Stock belongs to the SKU, so all sales that offer a SKU share its units. To set units aside for one sale, give them
          *     their own SKU.
+         *
+         *     #### Catalogue sales
+         *
+         *     `{"catalogue": true, "currency": "EUR"}` creates a sale that offers every SKU at the prices that each
+         *     order (docs/reference/routes.md) states, and need not end. It needs data format 8. A sale cannot change its kind later.
+         *
+         *     A catalogue has no offers, page, eligibility, waiting line, strikes or limits per user. A request that sets one of them
+         *     gets 400 `INVALID_REQUEST`. As with a draft, callers without an API key do not see the sale.
          *
          *     #### Drafts and hidden figures
          *
@@ -618,6 +639,10 @@ export interface paths {
          *     A refused order does not affect the others. If the body itself is invalid, the response is 400 and no order is placed.
          *     If no response arrives, or some items have the status 503 or 504, resend the whole batch. A batch counts as one request
          *     for rate limits (docs/reference/limits.md).
+         *
+         *     A `unit_price` or more than 16 order lines in a sale that is no catalogue make the whole body invalid. An invalid
+         *     cart (docs/reference/routes.md), such as one with two prices for a SKU, gets 400 in its own item, whose `field` is relative to
+         *     that order.
          */
         post: operations["placeOrders"];
         delete?: never;
@@ -689,7 +714,13 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List sales */
+        /**
+         * List sales
+         * @description Lists sales in the order of their creation. With `phase`, a page can be short or empty before the end of the list.
+         *
+         *     Callers without an API key do not see drafts, rehearsals and catalogues. Their lists also share a
+         *     budget (docs/reference/limits.md), so they can be delayed.
+         */
         get: operations["listSales"];
         put?: never;
         post?: never;
@@ -1388,6 +1419,10 @@ export interface paths {
          * @description A shop system (docs/guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If
          *     a problem has the `payment_state` `to_return`, you must refund the money. If it also has a `review_reason`, check the
          *     payment first, because it may have paid the order.
+         *
+         *     To confirm a cart (docs/reference/routes.md) without prices, send its `order_id` as `payment_id`, an `amount` of 0 and its
+         *     `currency`. If the cart has expired and cannot get its units back, the response is `ORDER_NOT_PAYABLE`, and no payment
+         *     to refund is recorded.
          */
         post: operations["payOrder"];
         delete?: never;
@@ -2504,6 +2539,8 @@ export interface components {
             buyer_exchange_until?: string;
             /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off) */
             free_orders_wait?: boolean;
+            /** @description the sale offers every SKU at the prices that each order states, and need not end; set at creation (default: off) */
+            catalogue?: boolean;
             /**
              * Format: int64
              * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
@@ -2560,7 +2597,7 @@ export interface components {
             changed_at?: string;
             /** @description with an API key: the name of the API key that made that change, or `holdfastctl` and the user who ran it */
             changed_by?: string;
-            /** @description the SKUs on sale, with their prices and stock */
+            /** @description the SKUs on sale, with their prices and stock; empty in a catalogue */
             offers: components["schemas"]["Offer"][];
         };
         /** @description `null` selects the default of an optional field. Read-only fields are ignored. */
@@ -2681,6 +2718,8 @@ export interface components {
             buyer_exchange_until?: string;
             /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off); default: false */
             free_orders_wait?: boolean;
+            /** @description the sale offers every SKU at the prices that each order states, and need not end; set at creation (default: off); default: false */
+            catalogue?: boolean;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaimPut"][];
             /** @description the SKUs to sell, with their prices */
@@ -2754,6 +2793,203 @@ export interface components {
             /** @description with an API key: the name of the API key that made that change, or `holdfastctl` and the user who ran it */
             readonly changed_by?: string;
         };
+        /** @description A catalogue sale. Other options of a sale are refused, unless they have the values that `GET` returns. */
+        CataloguePut: {
+            /**
+             * @description the sale is a catalogue; this cannot be changed later
+             * @constant
+             */
+            catalogue: true;
+            /**
+             * Format: date-time
+             * @description the time from which it accepts orders; default: immediately
+             */
+            opens_at?: string;
+            /**
+             * Format: date-time
+             * @description the time at which it ends; default: `9999-01-01T00:00:00Z`
+             */
+            closes_at?: string;
+            /** @description the name that buyers see; default: "" */
+            title?: string;
+            /** @description the currency of all prices */
+            currency: components["schemas"]["Currency"];
+            /** @description nobody can order, and only callers with an API key see the sale; default: false */
+            draft?: boolean;
+            /**
+             * Format: int64
+             * @description the time to pay, in milliseconds; default: 900000
+             */
+            payment_timeout_ms?: number;
+            /**
+             * Format: int64
+             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off); default: 0
+             */
+            pending_payment_timeout_ms?: number;
+            /**
+             * @description with `accept_if_available`, a late payment (docs/reference/problems.md) can still pay the order; with `refund`, you must refund it unless it was sent on time; default: "accept_if_available"
+             * @enum {string}
+             */
+            late_payment?: "refund" | "accept_if_available";
+            /** @description a catalogue has none */
+            token_claims?: components["schemas"]["TokenClaimPut"][];
+            /** @description a catalogue has none */
+            offers?: components["schemas"]["OfferPut"][];
+            /** @description the sale */
+            readonly id?: components["schemas"]["Id"];
+            /**
+             * Format: int64
+             * @description the version of the sale's definition
+             */
+            readonly version?: number;
+            /**
+             * @description the current phase (docs/reference/routes.md)
+             * @enum {string}
+             */
+            readonly phase?: "scheduled" | "eligibility" | "waiting" | "open" | "paused" | "closed";
+            /** @description true if no offer has units left */
+            readonly sold_out?: boolean;
+            /**
+             * Format: date-time
+             * @description the start of the window in which eligibility is granted; set both ends or neither
+             */
+            readonly eligibility_opens_at?: string;
+            /**
+             * Format: date-time
+             * @description the end of that window, not later than `closes_at`
+             */
+            readonly eligibility_closes_at?: string;
+            /** @description only eligible users (docs/reference/routes.md) can order; always true if there is an `open_to_all_at` */
+            readonly eligibility_required?: boolean;
+            /**
+             * Format: date-time
+             * @description the time from which everyone can order, with or without eligibility
+             */
+            readonly open_to_all_at?: string;
+            /**
+             * @description users: users can also request their own eligibility; shop: only API keys and holdfastctl grant it. Default: shop if there is an open_to_all_at, otherwise users
+             * @enum {string}
+             */
+            readonly eligibility_granted_by?: "users" | "shop";
+            /** @description the sale is a test run and can be cleared */
+            readonly rehearsal?: boolean;
+            /**
+             * Format: int64
+             * @description the maximum number of unpaid and paid orders per user
+             */
+            readonly orders_per_user_max?: number;
+            /**
+             * Format: int64
+             * @description the maximum number of units per user; 0 means no limit
+             */
+            readonly units_per_user_max?: number;
+            /**
+             * Format: int64
+             * @description the maximum number of eligibilities; 0 means no limit
+             */
+            readonly eligibility_limit?: number;
+            /**
+             * Format: int64
+             * @description the maximum number of eligibilities per 1000 units on offer; 0 means no limit
+             */
+            readonly eligibility_ratio_permille?: number;
+            /**
+             * Format: int64
+             * @description the number of unpaid orders (strikes) after which a user is put on the denylist; 0 means never
+             */
+            readonly strikes_max?: number;
+            /**
+             * Format: int64
+             * @description how long that denial lasts; 0 means permanently. It never shortens an existing denial
+             */
+            readonly denial_ms?: number;
+            /** @description callers without an API key see whether units are left, not how many */
+            readonly figures_hidden?: boolean;
+            /**
+             * @description how units are allocated: to whoever orders first, or by a waiting line or draw (docs/guides/waiting-line.md)
+             * @enum {string}
+             */
+            readonly allocation?: "first_come" | "line" | "draw";
+            /**
+             * Format: int64
+             * @description the time to pay an order from the waiting line; 0: payment_timeout_ms
+             */
+            readonly line_payment_timeout_ms?: number;
+            /**
+             * Format: date-time
+             * @description when entries close, which must be before `closes_at`; required for a draw, and not allowed otherwise
+             */
+            readonly draws_at?: string;
+            /** @description which public value will rank the entries; required for a draw, and not allowed otherwise */
+            readonly draw_source?: string;
+            /**
+             * Format: int64
+             * @description how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: off)
+             */
+            readonly line_hold_ms?: number;
+            /**
+             * Format: date-time
+             * @description until when buyers can exchange their units for others at the same price, also after the sale (default: off)
+             */
+            readonly buyer_exchange_until?: string;
+            /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off) */
+            readonly free_orders_wait?: boolean;
+            /**
+             * Format: int64
+             * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
+             */
+            readonly currency_decimals?: number;
+            /**
+             * Format: int64
+             * @description the number of eligible users
+             */
+            readonly eligibilities_granted?: number;
+            /** @description true if the sale's limits allow no further eligibility; absent otherwise */
+            readonly eligibility_exhausted?: boolean;
+            /**
+             * Format: int64
+             * @description all accepted orders, whatever their current status
+             */
+            readonly orders_placed?: number;
+            /**
+             * Format: int64
+             * @description orders paid on time or late; an order refunded later still counts
+             */
+            readonly orders_paid?: number;
+            /**
+             * Format: int64
+             * @description orders not paid on time; one that is paid late and accepted counts in orders_paid, too
+             */
+            readonly orders_expired?: number;
+            /**
+             * Format: int64
+             * @description orders cancelled before they were paid
+             */
+            readonly orders_cancelled?: number;
+            /**
+             * Format: int64
+             * @description unpaid orders that were replaced, partly cancelled or exchanged; each adds 1 to `orders_placed` and `orders_cancelled`
+             */
+            readonly orders_replaced?: number;
+            /**
+             * Format: int64
+             * @description exchanges and hand-overs of paid orders; each adds 1 to orders_placed and orders_paid
+             */
+            readonly orders_exchanged?: number;
+            /**
+             * Format: int64
+             * @description people in the waiting line
+             */
+            readonly waiting?: number;
+            /**
+             * Format: date-time
+             * @description with an API key: when the sale was last changed
+             */
+            readonly changed_at?: string;
+            /** @description with an API key: the name of the API key that made that change, or `holdfastctl` and the user who ran it */
+            readonly changed_by?: string;
+        };
+        SaleOrCataloguePut: components["schemas"]["SalePut"] | components["schemas"]["CataloguePut"];
         /** @description a JSON merge patch (RFC 7396): omitted fields are unchanged, and `null` resets an optional field to its default. `offers` is replaced as a whole */
         SalePatch: {
             /** @description the name that buyers see */
@@ -2872,6 +3108,8 @@ export interface components {
             buyer_exchange_until?: string | null;
             /** @description an order that costs nothing waits for a payment like any other, so that delivery can be added (default: off) */
             free_orders_wait?: boolean | null;
+            /** @description the sale offers every SKU at the prices that each order states, and need not end; set at creation (default: off) */
+            catalogue?: boolean | null;
             /** @description claims that user tokens must have; API keys are exempt */
             token_claims?: components["schemas"]["TokenClaimPut"][] | null;
             /** @description the SKUs to sell, with their prices */
@@ -3106,7 +3344,7 @@ export interface components {
             sale_id: components["schemas"]["Id"];
             /** @description the buyer. It is required with an API key, and users can send only their own ID */
             user_id?: components["schemas"]["UserName"];
-            /** @description the order lines; quantities of the same SKU are added up */
+            /** @description the order lines, of which only a catalogue sale accepts more than 16; quantities of the same SKU are added up */
             lines: {
                 /** @description the SKU */
                 sku: components["schemas"]["Id"];
@@ -3115,6 +3353,11 @@ export interface components {
                  * @description the number of units
                  */
                 quantity: number;
+                /**
+                 * Format: int64
+                 * @description only in a catalogue sale (docs/reference/routes.md): the price of one unit, in minor units; not `null`
+                 */
+                unit_price?: number;
             }[];
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
@@ -3149,6 +3392,11 @@ export interface components {
                  * @description the number of units
                  */
                 quantity: number;
+                /**
+                 * Format: int64
+                 * @description the price of one unit, if the request stated it
+                 */
+                unit_price?: number;
             }[];
             /**
              * Format: int64
@@ -3185,7 +3433,7 @@ export interface components {
                 key: string;
                 /** @description the sale */
                 sale_id: components["schemas"]["Id"];
-                /** @description the order lines; quantities of the same SKU are added up */
+                /** @description the order lines, of which only a catalogue sale accepts more than 16; quantities of the same SKU are added up */
                 lines: {
                     /** @description the SKU */
                     sku: components["schemas"]["Id"];
@@ -3194,6 +3442,11 @@ export interface components {
                      * @description the number of units
                      */
                     quantity: number;
+                    /**
+                     * Format: int64
+                     * @description only in a catalogue sale (docs/reference/routes.md): the price of one unit, in minor units; not `null`
+                     */
+                    unit_price?: number;
                 }[];
                 reference?: components["schemas"]["Reference"];
                 /** @description a note from the shop or the buyer: one line of up to 120 bytes */
@@ -3376,7 +3629,7 @@ export interface components {
             }[];
         };
         OrderReplace: {
-            /** @description the order lines; quantities of the same SKU are added up */
+            /** @description the order lines, of which only a catalogue sale accepts more than 16; quantities of the same SKU are added up */
             lines: {
                 /** @description the SKU */
                 sku: components["schemas"]["Id"];
@@ -3385,6 +3638,11 @@ export interface components {
                  * @description the number of units
                  */
                 quantity: number;
+                /**
+                 * Format: int64
+                 * @description only in a catalogue sale (docs/reference/routes.md): the price of one unit, in minor units; not `null`
+                 */
+                unit_price?: number;
             }[];
             reference?: components["schemas"]["Reference"];
             /** @description a note from the shop or the buyer: one line of up to 120 bytes */
@@ -3406,6 +3664,11 @@ export interface components {
                  * @description the number of units
                  */
                 quantity: number;
+                /**
+                 * Format: int64
+                 * @description only in a catalogue sale (docs/reference/routes.md): the price of one unit, in minor units; not `null`
+                 */
+                unit_price?: number;
             }[];
             /** @description the owner of the new order; default: the present one */
             user_id?: components["schemas"]["UserName"];
@@ -5273,6 +5536,11 @@ export interface components {
             status?: 400;
             /** @constant */
             code?: "INVALID_REQUEST";
+            /**
+             * Format: int64
+             * @description the position of the first order line or offer at fault, counted from 1
+             */
+            line?: number;
         } & {
             /**
              * @description discriminator enum property added by openapi-typescript
@@ -6687,6 +6955,8 @@ export interface components {
         reference: components["schemas"]["Reference"];
         /** @description filter by these comma-separated statuses */
         status: components["schemas"]["OrderStatus"][];
+        /** @description filter by these comma-separated phases */
+        phase: ("scheduled" | "eligibility" | "waiting" | "open" | "paused" | "closed")[];
         /** @description list the participants of a finished draw who got no order and did not leave */
         outcome: "not_drawn";
         /** @description only orders created at or after this time */
@@ -6913,7 +7183,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["SalePut"];
+                "application/json": components["schemas"]["SaleOrCataloguePut"];
             };
         };
         responses: {
@@ -7815,6 +8085,8 @@ export interface operations {
                 limit?: components["parameters"]["limit"];
                 /** @description next_cursor of the previous page */
                 cursor?: components["parameters"]["cursor"];
+                /** @description filter by these comma-separated phases */
+                phase?: components["parameters"]["phase"];
             };
             header?: never;
             path?: never;
