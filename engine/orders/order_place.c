@@ -122,7 +122,9 @@ static enum result check_price(const struct engine *e, const struct order_reques
         return RESULT_OK;
     }
     r->amount = total;
-    memcpy(r->currency, sale_at(e, q->sale)->currency, sizeof r->currency);
+    const char *currency =
+        q->rest_of != 0 ? order_at(e, q->rest_of)->currency : sale_at(e, q->sale)->currency;
+    memcpy(r->currency, currency, sizeof r->currency);
     return total < 0 ? RESULT_TOTAL_BELOW_ZERO : RESULT_PRICE_CHANGED;
 }
 
