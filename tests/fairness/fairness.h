@@ -7,6 +7,8 @@
 
 /* The first data format that must keep any of the rules. Earlier formats are final, and break them. */
 #define FAIRNESS_FORMAT 6u
+/* The checker has room for an engine with so many SKUs. */
+#define FAIRNESS_SKUS_MAX 30
 
 enum fairness_rule {
     PROGRESS_NO_HOLD,

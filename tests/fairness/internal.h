@@ -16,7 +16,7 @@
 /* The arguments of "%.*s". */
 #define STR_ARGS(s) (int)(s).len, (s).ptr
 
-#define POOLS_MAX 16
+#define POOLS_MAX FAIRNESS_SKUS_MAX
 
 struct name {
     char text[ID_SIZE_MAX + 1];
@@ -39,7 +39,7 @@ struct holding {
         struct name sku;
         int64_t units; /* that it holds now; never 0 */
         int64_t unit_price;
-    } lines[OFFERED_LINES_MAX];
+    } lines[FAIRNESS_SKUS_MAX];
 };
 
 struct holdings {
@@ -59,7 +59,7 @@ struct taken {
         struct str pool;
         int64_t units;
         int64_t unpaid; /* by so many the pool's unpaid units have grown */
-    } items[2 * OFFERED_LINES_MAX * SKU_PARTS_MAX];
+    } items[POOLS_MAX];
 };
 
 /* Some units of one offer, which an entry or an order asks for. */
@@ -176,7 +176,7 @@ int64_t holding_units(const struct holding *h);
 int64_t holding_parts(const struct engine *e, const struct holding *h);
 /* The old order line, if the new one has no more of its units. Such an order line stays; every other one is new. */
 const struct held_line *line_staying(const struct holding *before, const struct held_line *line);
-/* -1: the sale does not offer it in the currency of the order. */
+/* -1: the sale does not offer it in the currency of the order. In a catalogue, it is the order line's own price. */
 int64_t price_today(const struct engine *e, const struct holding *h, const struct held_line *line);
 
 /* Adds the units that the order holds; sign is 1 or -1. */

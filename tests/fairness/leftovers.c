@@ -96,7 +96,7 @@ void leftovers_begin(struct fairness *f)
                 l->is_offered != sale_has_pool(f->engine, &v, name_str(&f->pools[i].id))) {
                 note_offer(f, l, i, !l->is_offered);
             }
-            l->has_stopped = s->closed || now_ms < v.opens_ms || !l->is_offered;
+            l->has_stopped = !v.catalogue && (s->closed || now_ms < v.opens_ms || !l->is_offered);
             l->most = larger(l->most, 0); /* orders may take added units while nobody claims them */
         }
     }

@@ -51,7 +51,7 @@ void refusals_check_late_payment(struct fairness *f)
 
 /* ---- exchanges ---- */
 
-/* The order that the exchange asks for, without prices. */
+/* The order that the exchange asks for. Only a cart's prices are valid. */
 static void read_wanted(const struct fairness *f, struct holding *out)
 {
     const struct command *c = &f->command;
@@ -68,8 +68,12 @@ static void read_wanted(const struct fairness *f, struct holding *out)
         if (same != NULL) {
             out->lines[same - out->lines].units += l->quantity;
         } else {
+            const struct held_line *old = holding_find(&f->before, l->sku);
+            CHECK(out->count < ARRAY_COUNT(out->lines));
             out->lines[out->count++] =
-                (struct held_line){.sku = name_copy(l->sku), .units = l->quantity};
+                (struct held_line){.sku = name_copy(l->sku),
+                                   .units = l->quantity,
+                                   .unit_price = old != NULL ? old->unit_price : l->unit_price};
         }
     }
 }
@@ -85,7 +89,8 @@ static struct held_line only_surplus(const struct holding *a, const struct holdi
             return (struct held_line){.units = 0};
         }
         if (units > 0) {
-            surplus = (struct held_line){.sku = l->sku, .units = units};
+            surplus =
+                (struct held_line){.sku = l->sku, .units = units, .unit_price = l->unit_price};
         }
     }
     return surplus;

@@ -129,6 +129,9 @@ int64_t price_today(const struct engine *e, const struct holding *h, const struc
     struct sale_view sale;
     CHECK(h != NULL);
     CHECK(engine_get_sale(e, name_str(&h->sale), &sale));
+    if (sale.catalogue) {
+        return line->unit_price;
+    }
     const struct offer_view *offer = offer_find(&sale, name_str(&line->sku));
     return offer != NULL && strcmp(sale.currency, h->currency) == 0 ? offer->unit_price : -1;
 }
@@ -179,7 +182,8 @@ int64_t taken_from(const struct taken *t, struct str pool)
 bool request_read(const struct engine *e, const struct sale_view *sale, struct str user,
                   struct command_line wish, struct request *out)
 {
-    const struct offer_view *offer = offer_find(sale, wish.sku);
+    const struct offer_view any = {.sku = wish.sku, .units_per_order_max = QUANTITY_MAX};
+    const struct offer_view *offer = sale->catalogue ? &any : offer_find(sale, wish.sku);
     if (offer == NULL) {
         return false;
     }

@@ -14,7 +14,7 @@ struct order_cost {
     struct {
         struct name sku;
         double cost;
-    } lines[OFFERED_LINES_MAX];
+    } lines[FAIRNESS_SKUS_MAX];
 };
 
 static int64_t price_of(const struct holding *h)

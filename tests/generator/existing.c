@@ -21,7 +21,8 @@ bool find_sale(struct generator *g, bool (*accepts)(const struct sale_view *),
     uint32_t first = below(g, sales->count);
     for (uint32_t i = 0; i < sales->count; i++) {
         struct str id = str_from(sales->items[(first + i) % sales->count]);
-        if (engine_get_sale(g->engine, id, out) && (accepts == NULL || accepts(out))) {
+        if (engine_get_sale(g->engine, id, out) && !out->catalogue &&
+            (accepts == NULL || accepts(out))) {
             out->id = id;
             return true;
         }
@@ -42,6 +43,9 @@ static bool is_open(const struct sale_view *sale)
 struct str some_sale(struct generator *g)
 {
     struct sale_view sale;
+    if (has_catalogue(g) && !one_in(g, g->population.contested ? 2 : 4)) {
+        return str_from(g->population.catalogue);
+    }
     bool wants_open = g->population.lenient && !one_in(g, 3);
     if (!one_in(g, 20) && find_sale(g, wants_open ? is_open : NULL, &sale)) {
         return sale.id;
@@ -54,6 +58,9 @@ struct str some_offer(struct generator *g, struct str sale, int64_t price)
     struct sale_view v;
     if (!engine_get_sale(g->engine, sale, &v) || one_in(g, 50)) {
         return one_in(g, 5) ? UNKNOWN_SKU : some_sku(g);
+    }
+    if (v.catalogue) {
+        return some_cart_sku(g);
     }
     if (g->population.contested && one_in(g, 2)) {
         return keep(g, v.offers[0].sku);

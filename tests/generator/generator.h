@@ -34,6 +34,8 @@ struct generator_names {
 /* The names and sizes that commands use. */
 struct generator_population {
     struct generator_names skus, kits, sales, users;
+    const char *catalogue;  /* the ID of a catalogue sale, which is not in `sales`; NULL: none */
+    uint32_t shelf;         /* further SKUs, c0, c1 and so on, that only carts name; at most 100 */
     uint32_t skus_usual;    /* most commands name one of so many first SKUs */
     uint32_t lines_max;     /* of an order */
     uint32_t order_texts;   /* so many of enum order_text are used */
@@ -98,13 +100,18 @@ uint32_t generator_step(struct generator *g, const uint8_t *weights,
 void generator_command(struct generator *g, enum command_kind kind, struct command *c);
 /* Makes a command that creates this SKU, with parts if it is a kit. */
 void generator_create_sku(struct generator *g, const char *sku, bool kit, struct command *c);
+/* Makes a command that creates or reopens the population's catalogue. */
+void generator_create_catalogue(struct generator *g, struct command *c);
+/* Makes the commands that create and stock this SKU of the shelf. Every ninth is a kit of the eight before it. Returns how many
+ * commands there are. */
+uint32_t generator_stock_shelf(struct generator *g, uint32_t number, struct command out[static 2]);
 /* Makes the recall of an order. Returns false if the order is in memory or not known. */
 bool generator_recall(struct generator *g, uint64_t order, struct command *c);
 /* Makes the recall of the user to whom a command would give the units of this order. Returns false if the order is not known,
  * or the cluster recalls no users. */
 bool generator_recall_user(struct generator *g, uint64_t order, const struct command *needing,
                            struct command *c);
-/* May write the order lines of a command in another way that means the same. */
+/* May write the order lines of a command in another way that means the same. Rarely it changes a stated price. */
 void generator_rephrase(struct generator *g, struct command *c);
 
 #endif

@@ -112,6 +112,10 @@ uint8_t bargain_lines(struct generator *g, const struct order_view *o, struct co
     if (!engine_get_sale(g->engine, o->sale, &sale)) {
         return 0;
     }
+    if (sale.catalogue) { /* it has no prices to compare */
+        lines[0] = (struct command_line){.sku = some_cart_sku(g), .quantity = 1};
+        return 1;
+    }
     bool today = !one_in(g, 3);
     for (const struct line_view *l = o->lines; l < o->lines + o->lines_count; l++) {
         uint32_t held = l->quantity - l->refunded;

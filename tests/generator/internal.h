@@ -71,7 +71,7 @@ struct str some_sale(struct generator *g);
 struct str some_offer(struct generator *g, struct str sale, int64_t price);
 struct str some_eligible_user(struct generator *g, struct str sale);
 struct str some_waiting_user(struct generator *g, struct str sale);
-/* These return false if there is none. accepts may be NULL. */
+/* These return false if there is none. accepts may be NULL. find_sale finds only sales with offers. */
 bool find_sale(struct generator *g, bool (*accepts)(const struct sale_view *),
                struct sale_view *out);
 bool find_order(struct generator *g, uint32_t statuses, bool archived,
@@ -84,6 +84,14 @@ bool was_exchanged(const struct order_view *o);
 struct order_view some_order(struct generator *g, uint32_t statuses);
 uint64_t unknown_order(struct generator *g);
 struct str some_payment(struct generator *g);
+
+/* ---- catalogue.c ---- */
+
+/* Whether the population has a catalogue, and the format allows it. */
+bool has_catalogue(const struct generator *g);
+struct str some_cart_sku(struct generator *g);
+/* Gives a cart's command its order lines and prices, and a few others what only a cart may have. It requires has_catalogue. */
+void adapt_to_catalogue(struct generator *g, struct command *c);
 
 /* ---- steps.c ---- */
 

@@ -294,9 +294,14 @@ static void rephrase_lines(struct generator *g, struct command_line *lines, uint
     const struct command_line line = lines[from];
     lines[from] = lines[to];
     lines[to] = line;
-    if (line.quantity > 1 && *count < OFFERED_LINES_MAX && one_in(g, 2)) {
+    bool has_room = *count != OFFERED_LINES_MAX && *count < ORDER_LINES_MAX;
+    if (line.quantity > 1 && has_room && one_in(g, 2)) {
         lines[to].quantity--;
-        lines[(*count)++] = (struct command_line){.sku = line.sku, .quantity = 1};
+        lines[*count] = line;
+        lines[(*count)++].quantity = 1;
+    }
+    if (line.has_price && one_in(g, 4)) {
+        lines[to].unit_price /= 2;
     }
 }
 

@@ -150,7 +150,7 @@ static enum command_kind suitable_kind(struct generator *g, enum command_kind ki
         kind = COMMAND_ORDER_PLACE;
     }
     if (kind == COMMAND_ORDER_PLACE && g->population.lenient &&
-        !find_sale(g, is_not_closed, &sale)) {
+        !find_sale(g, is_not_closed, &sale) && (!has_catalogue(g) || one_in(g, 4))) {
         return COMMAND_SALE_PUT;
     }
     return kind;
@@ -216,6 +216,9 @@ uint32_t generator_step(struct generator *g, const uint8_t *weights,
         } else {
             struct command c;
             generator_command(g, suitable_kind(g, (enum command_kind)choice), &c);
+            if (has_catalogue(g)) {
+                adapt_to_catalogue(g, &c);
+            }
             count = add_with_recalls(g, &c, out);
         }
     }

@@ -323,6 +323,7 @@ struct model_event *model_add_order_event(struct model *m, enum event_kind kind,
 {
     struct model_order *o = &m->orders[order];
     struct model_event *v = model_add_event(m, kind, o->sale, o->user);
+    model_count_cart_event(m, kind, o);
     v->order = order;
     v->status = o->status;
     v->version = o->version;
@@ -365,7 +366,7 @@ void model_trim(struct model *m)
 
 int64_t model_retention_end(const struct model *m, int sale, int64_t end)
 {
-    int64_t closes = sale >= 0 ? m->sales[sale].now.closes_ms : 0;
+    int64_t closes = sale >= 0 && !model_is_catalogue(m, sale) ? m->sales[sale].now.closes_ms : 0;
     return (closes > end ? closes : end) + (int64_t)m->limits.idempotency_retention_ms;
 }
 
@@ -489,6 +490,7 @@ bool model_has_room(const struct model *m)
            m->leases_count < MODEL_LEASES_MAX - 64 && m->events_next < MODEL_EVENTS_MAX - 512 &&
            m->audit_count < MODEL_EVENTS_MAX - 64 && m->revoked_count < MODEL_LEASES_MAX - 64 &&
            m->returns_count < MODEL_RETURNS_MAX - 64 &&
+           m->bodies_size < MODEL_BODIES_SIZE - 4 * MODEL_BODY_MAX &&
            m->refund_notes_count < MODEL_RETURNS_MAX - 64 &&
            m->refund_totals_count < MODEL_RETURNS_MAX - 64;
 }

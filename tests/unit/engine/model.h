@@ -13,7 +13,7 @@
 #include "proto/credential.h"
 #include "tests/unit/engine/model_paths.h"
 
-#define MODEL_SKUS_MAX    16
+#define MODEL_SKUS_MAX    (ORDER_LINES_MAX + 8)
 #define MODEL_SALES_MAX   32
 #define MODEL_USERS_MAX   64
 #define MODEL_MEMBERS_MAX 1024
@@ -23,7 +23,8 @@
 #define MODEL_EVENTS_MAX  8192
 #define MODEL_RETURNS_MAX 4096
 #define MODEL_SHARDS_MAX  8
-#define MODEL_BODY_MAX    2048
+#define MODEL_BODY_MAX    COMMAND_SIZE_MAX
+#define MODEL_BODIES_SIZE (1 << 20)
 
 struct model_slots {
     uint32_t free[MODEL_ANSWERS_MAX];
@@ -174,8 +175,9 @@ struct model_order {
 
 struct model_answer {
     struct str scope, key;
-    uint8_t body[MODEL_BODY_MAX];
+    const uint8_t *body; /* in model.bodies */
     uint32_t body_size;
+    struct str first_sku; /* as the command was written */
     bool gone;
     int order;     /* an accepted order keeps its key itself; -1: not one */
     int rehearsal; /* the sale whose clearing frees the key; -1: none does */
@@ -306,6 +308,8 @@ struct model {
     int orders_count;
     struct model_answer answers[MODEL_ANSWERS_MAX];
     int answers_count;
+    uint8_t bodies[MODEL_BODIES_SIZE];
+    size_t bodies_size;
     struct model_lease leases[MODEL_LEASES_MAX];
     int leases_count;
     struct model_return returns[MODEL_RETURNS_MAX];

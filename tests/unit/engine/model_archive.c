@@ -93,7 +93,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
         model_live_members(m) == m->limits.eligibilities_max) {
         return model_full(r, LIMIT_ELIGIBILITIES);
     }
-    if (m->order_slots.live == m->limits.orders_max) {
+    if (!model_order_fits(m, o)) {
         return model_full(r, LIMIT_ORDERS);
     }
     struct model_member *x = &m->members[model_member_of(m, o->sale, o->user)];
@@ -112,6 +112,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
         o->restorable = o->restorable || q->lines[i].consumed > 0;
         o->lines[i].written_off = 0;
     }
+    m->reached[PATH_CART_RECALLED] += o->lines_count > OFFERED_LINES_MAX;
     m->reached[PATH_EXCHANGE_RECALLED] += o->paid_with != 0;
     CHECK(o->from_line == q->from_line && o->exchanges_closed == q->exchanges_closed);
     model_strike_stays(m, order);
@@ -138,8 +139,8 @@ static bool has_order(const struct model *m, int sale, bool gone)
 bool model_knows_past(const struct model *m, int sale, int user)
 {
     int member = model_find_member(m, sale, user);
-    return m->format < 7 || m->no_database || !has_order(m, sale, true) ||
-           (member >= 0 && m->members[member].past_recalled);
+    return m->format < 7 || m->no_database || model_is_catalogue(m, sale) ||
+           !has_order(m, sale, true) || (member >= 0 && m->members[member].past_recalled);
 }
 
 enum result model_user_recall(struct model *m, const struct command *c, struct reply *r)

@@ -129,6 +129,10 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
         r->order = c->kind == COMMAND_ORDER_RECALL ? c->order_recall.order.id : 0;
         return RESULT_INVALID;
     }
+    enum result unsuited = model_check_kind_of_sale(m, c, r);
+    if (unsuited != RESULT_OK) {
+        return unsuited;
+    }
     switch (c->kind) {
     case COMMAND_INIT:
         return RESULT_INVALID;
@@ -321,10 +325,8 @@ static struct command_line *lines_of(struct command *c, uint8_t **count)
 /* The SKU of a line, from 1. */
 static struct str line_sku(const struct command *c, uint32_t line)
 {
-    struct command copy = *c;
-    uint8_t *count;
-    const struct command_line *lines = lines_of(&copy, &count);
-    return lines != NULL && line > 0 ? lines[line - 1].sku : (struct str){"", 0};
+    const struct command_line *lines = NULL;
+    return command_lines(c, &lines) > 0 && line > 0 ? lines[line - 1].sku : (struct str){"", 0};
 }
 
 static uint32_t first_line_of(const struct command *c, struct str sku)
@@ -336,20 +338,27 @@ static uint32_t first_line_of(const struct command *c, struct str sku)
     return line;
 }
 
-/* Swaps and adds up neighbours until each SKU has one line, in the order of their ids. */
+/* Swaps and adds up neighbours until each SKU has one line, in the order of their ids. Units beyond QUANTITY_MAX stay in further
+ * lines, so that the command still encodes. */
 static bool unite_lines(struct command *c)
 {
     uint8_t *count;
     struct command_line *l = lines_of(c, &count);
-    for (uint32_t i = 0; l != NULL && i + 1 < *count;) {
+    if (l == NULL || model_second_price(l, *count) != 0) {
+        return false;
+    }
+    for (uint32_t i = 0; i + 1 < *count;) {
         char a[ID_SIZE_MAX + 1], b[ID_SIZE_MAX + 1];
         CHECK(str_copy(a, sizeof a, l[i].sku) && str_copy(b, sizeof b, l[i + 1].sku));
         int order = strcmp(a, b);
-        if (order < 0) {
+        if (order < 0 || (order == 0 && l[i].quantity == QUANTITY_MAX)) {
             i++;
             continue;
         }
-        if (order == 0) {
+        if (order == 0 && l[i].quantity + l[i + 1].quantity > QUANTITY_MAX) {
+            l[i + 1].quantity -= QUANTITY_MAX - l[i].quantity;
+            l[i].quantity = QUANTITY_MAX;
+        } else if (order == 0) {
             l[i].quantity += l[i + 1].quantity;
             memmove(&l[i + 1], &l[i + 2], (*count - i - 2) * sizeof *l);
             (*count)--;
@@ -358,9 +367,9 @@ static bool unite_lines(struct command *c)
             l[i] = l[i + 1];
             l[i + 1] = first;
         }
-        i = 0;
+        i = i > 0 ? i - 1 : 0;
     }
-    return l != NULL;
+    return true;
 }
 
 /* What makes two commands the same: kind and body, without scope and key. united: however its lines are
@@ -419,7 +428,10 @@ static void remember(struct model *m, const struct command *c, const uint8_t *bo
     bool order =
         c->kind == COMMAND_ORDER_PLACE && r->result == RESULT_OK && (r->flags & REPLY_ENTERED) == 0;
     *a = (struct model_answer){.scope = c->scope, .key = c->key, .body_size = size, .reply = *r};
-    memcpy(a->body, body, size);
+    CHECK(m->bodies_size + size <= sizeof m->bodies);
+    a->body = memcpy(m->bodies + m->bodies_size, body, size);
+    m->bodies_size += size;
+    a->first_sku = line_sku(c, 1);
     a->line_sku = line_sku(c, r->result == RESULT_ORDER_LIMIT_REACHED ? 0 : r->line);
     a->order = order ? m->orders_count - 1 : -1;
     a->slot = order ? 0 : model_slot_take(&m->answer_slots);
@@ -488,6 +500,8 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
             r->result = RESULT_IDEMPOTENCY_KEY_REUSED;
         } else {
             replay(m, c, a, r);
+            m->reached[PATH_CART_REORDERED] +=
+                model_is_catalogue(m, a->sale) && !str_equal(a->first_sku, line_sku(c, 1));
             r->flags |= model_payment_flags(m, c);
         }
         return false;
@@ -510,8 +524,10 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
     if (r->result == RESULT_SOLD_OUT && m->format >= 2) {
         r->available = can_be_ordered;
     }
-    if (!keyed || r->result == RESULT_BACKLOG_FULL || r->result == RESULT_CAPACITY ||
-        r->result == RESULT_ARCHIVED || r->result == RESULT_CLAIM_REQUIRED ||
+    bool leaves_key_free = r->result == RESULT_INVALID && r->detail != 0;
+    if (!keyed || leaves_key_free || r->result == RESULT_BACKLOG_FULL ||
+        r->result == RESULT_CAPACITY || r->result == RESULT_ARCHIVED ||
+        r->result == RESULT_CLAIM_REQUIRED ||
         (reports && (no_room || (r->result != RESULT_OK && model_is_no_money(m, c))))) {
         return true;
     }

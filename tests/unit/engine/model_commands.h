@@ -47,7 +47,7 @@ enum result model_check_limits(struct model *m, const struct model_order *o,
 enum result model_check_stock(struct model *m, const struct model_order *o,
                               const struct model_order *replaced, const uint32_t *mention,
                               struct reply *r);
-enum result model_check_room(const struct model *m, const struct model_order *o, struct reply *r);
+enum result model_check_room(struct model *m, const struct model_order *o, struct reply *r);
 uint64_t model_next_id(const struct model *m, int user);
 /* Adds an order that passed all checks, unpaid and without an event; pay_by 0: as the sale says. Returns its index. */
 int model_store_order(struct model *m, struct model_order *o);
@@ -71,6 +71,22 @@ struct model_pair {
     int money, units;
 };
 enum result model_find_pair(struct model *m, int order, struct model_pair *out, struct reply *r);
+/* The units of this SKU that the order holds, and if there are any, their price. */
+uint32_t model_units_held(const struct model_order *o, int sku, int64_t *price);
+/* model_catalogue.c */
+enum result model_invalid(struct model *m, enum invalid_request why, uint32_t line,
+                          struct reply *r);
+/* The first order line, from 1, that prices its SKU otherwise than an earlier one; 0: none. */
+uint32_t model_second_price(const struct command_line *lines, uint32_t count);
+/* Whether the sender and the order lines suit the kind of this sale. */
+enum result model_check_request(struct model *m, int sale, const struct command *c,
+                                struct reply *r);
+/* The same for a command that names an order, or needs a sale with offers. */
+enum result model_check_kind_of_sale(struct model *m, const struct command *c, struct reply *r);
+/* If o is a cart, sets the prices of the order lines that it has so far. It takes the place of `old`. */
+enum result model_price_cart(struct model *m, const struct command *c,
+                             const struct model_order *old, struct model_order *o,
+                             const uint32_t *mention, struct reply *r);
 /* model_progress.c */
 bool model_end_hold(struct model *m, uint64_t order, struct str payment);
 enum result model_payment_progress(struct model *m, const struct command *c, struct reply *r);

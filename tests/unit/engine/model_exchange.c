@@ -84,8 +84,7 @@ static enum result check_old_order(struct model *m, struct exchange *x, struct r
     return refusal;
 }
 
-/* The units of this SKU that the order holds, and if there are any, their price. */
-static uint32_t units_held(const struct model_order *o, int sku, int64_t *price)
+uint32_t model_units_held(const struct model_order *o, int sku, int64_t *price)
 {
     for (uint32_t i = 0; i < o->lines_count; i++) {
         if (o->lines[i].sku == sku && o->lines[i].quantity > o->lines[i].refunded) {
@@ -96,7 +95,8 @@ static uint32_t units_held(const struct model_order *o, int sku, int64_t *price)
     return 0;
 }
 
-/* What the order holds keeps its price. All else needs an offer, whose price must be in the order's currency. */
+/* What the order holds keeps its price. All else needs an offer, whose price must be in the order's currency.
+ * A cart gets its prices afterwards. */
 static bool add_line(const struct model *m, struct exchange *x, int sku, uint32_t quantity,
                      uint32_t mention)
 {
@@ -104,11 +104,12 @@ static bool add_line(const struct model *m, struct exchange *x, int sku, uint32_
     const struct command_sale *d = &m->sales[o->sale].now;
     int offer = sku >= 0 ? model_offer_of(m, o->sale, sku) : -1;
     int64_t price = offer >= 0 ? d->offers[offer].unit_price : 0;
-    uint32_t held = units_held(&m->orders[x->old], sku, &price);
-    if (quantity > held && (offer < 0 || strcmp(d->currency, o->currency) != 0)) {
+    uint32_t held = model_units_held(&m->orders[x->old], sku, &price);
+    bool needs_offer = quantity > held && !d->catalogue;
+    if (sku < 0 || (needs_offer && (offer < 0 || strcmp(d->currency, o->currency) != 0))) {
         return false;
     }
-    price = quantity > held ? d->offers[offer].unit_price : price;
+    price = needs_offer ? d->offers[offer].unit_price : price;
     x->mention[o->lines_count] = mention;
     o->lines[o->lines_count].sku = sku;
     o->lines[o->lines_count].quantity = quantity;
@@ -131,8 +132,14 @@ static enum result describe_next(struct model *m, struct exchange *x, struct rep
         if (units > 0 &&
             !add_line(m, x, model_find_sku(m, c->order_exchange.lines[i].sku), units, i + 1)) {
             r->line = i + 1;
-            return model_not_found(r, SUBJECT_SKU);
+            break;
         }
+    }
+    if (model_price_cart(m, c, old, o, x->mention, r) != RESULT_OK) {
+        return RESULT_INVALID;
+    }
+    if (r->line != 0) {
+        return model_not_found(r, SUBJECT_SKU);
     }
     for (uint32_t i = 0; i < old->lines_count; i++) {
         uint32_t units = old->lines[i].quantity - old->lines[i].refunded;
@@ -173,6 +180,7 @@ static void find_changes(const struct model *m, const struct exchange *x,
 static int64_t price_of(const struct model *m, const struct model_order *o, bool today)
 {
     int64_t price = 0;
+    today = today && !model_is_catalogue(m, o->sale); /* it knows only the prices of its orders */
     for (uint32_t i = 0; i < o->lines_count; i++) {
         int offer = model_offer_of(m, o->sale, o->lines[i].sku);
         uint32_t units = o->lines[i].quantity - o->lines[i].refunded;
@@ -256,7 +264,7 @@ static enum result check_user(struct model *m, const struct exchange *x, struct 
     bool same = !x->handed_over && model_order_units(o) == model_order_units(old);
     int64_t price;
     for (uint32_t i = 0; i < o->lines_count; i++) {
-        same = same && o->lines[i].quantity == units_held(old, o->lines[i].sku, &price);
+        same = same && o->lines[i].quantity == model_units_held(old, o->lines[i].sku, &price);
     }
     if (same) {
         return refuse(old, EXCHANGE_NO_CHANGE, r);
@@ -272,7 +280,7 @@ static enum result check_user(struct model *m, const struct exchange *x, struct 
         return RESULT_DENYLISTED;
     }
     for (uint32_t i = 0; i < o->lines_count; i++) {
-        if (o->lines[i].quantity > units_held(old, o->lines[i].sku, &price) &&
+        if (o->lines[i].quantity > model_units_held(old, o->lines[i].sku, &price) &&
             model_check_quantity(m, o, i, x->mention, r) != RESULT_OK) {
             return RESULT_QUANTITY_LIMIT;
         }
@@ -342,8 +350,8 @@ static bool is_swap(const struct model *m, const struct exchange *x)
 {
     int64_t skus[2] = {0}, parts[2] = {0}, most[2] = {0}, price;
     for (int sku = 0; sku < m->skus_count; sku++) {
-        int64_t change = (int64_t)units_held(&x->next, sku, &price) -
-                         units_held(&m->orders[x->old], sku, &price);
+        int64_t change = (int64_t)model_units_held(&x->next, sku, &price) -
+                         model_units_held(&m->orders[x->old], sku, &price);
         int side = change > 0;
         skus[side] += change != 0;
         for (int part = 0; part < m->skus_count; part++) {
@@ -402,7 +410,8 @@ static void take_over_prices(const struct model *m, struct exchange *x)
     for (uint32_t i = 0; i < x->next.lines_count; i++) {
         if (both[1].lines[i].refunded == 0) {
             int offer = model_offer_of(m, x->next.sale, x->next.lines[i].sku);
-            __extension__ __int128 price = (__int128)offers[offer].unit_price * paid / sum;
+            int64_t today = offer >= 0 ? offers[offer].unit_price : x->next.lines[i].price;
+            __extension__ __int128 price = (__int128)today * paid / sum;
             x->next.lines[i].price = price > UNIT_PRICE_MAX ? UNIT_PRICE_MAX : (int64_t)price;
         }
     }
@@ -444,7 +453,7 @@ static struct model_units units_gone(const struct model *m, struct exchange *x)
          i++) {
         int64_t price;
         uint32_t held = x->kept.lines[i].quantity - x->kept.lines[i].refunded;
-        uint32_t wanted = units_held(&x->next, x->kept.lines[i].sku, &price);
+        uint32_t wanted = model_units_held(&x->next, x->kept.lines[i].sku, &price);
         if (held > wanted) {
             model_units_add(m, &gone, x->kept.lines[i].sku, held - wanted);
             x->kept.lines[i].refunded += held - wanted;

@@ -20,6 +20,9 @@ static bool came_after_closing(const struct model *m, int sale, int part,
                                const struct model_addition *a)
 {
     const struct model_sale *s = &m->sales[sale];
+    if (s->now.catalogue) {
+        return false; /* all stock is meant for it */
+    }
     if (allowance_in(m, sale, part) < 0 && a->number > m->skus[part].additions_at_withdrawal) {
         return true;
     }

@@ -101,6 +101,14 @@ enum result model_order_replace(struct model *m, const struct command *c, struct
                             .from_line = m->orders[old].from_line,
                             .price = c->order_replace.price};
     o.pay_by = c->order_replace.user.len > 0 ? m->orders[old].pay_by : 0;
+    if (model_is_catalogue(m, o.sale)) {
+        int64_t left = m->orders[old].pay_by - m->time;
+        if (o.pay_by == 0 && left > (int64_t)m->sales[o.sale].now.payment_timeout_ms) {
+            m->reached[PATH_CART_DEADLINE_KEPT]++;
+            o.pay_by = m->orders[old].pay_by;
+        }
+        memcpy(o.currency, m->orders[old].currency, sizeof o.currency);
+    }
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         o.texts[i] =
             c->order_replace.texts[i].len > 0 ? c->order_replace.texts[i] : m->orders[old].texts[i];
@@ -111,6 +119,9 @@ enum result model_order_replace(struct model *m, const struct command *c, struct
     }
     r->line = model_collect_lines(m, c->order_replace.lines, c->order_replace.lines_count, o.sale,
                                   &o, mention);
+    if (model_price_cart(m, c, &m->orders[old], &o, mention, r) != RESULT_OK) {
+        return RESULT_INVALID;
+    }
     if (r->line != 0) {
         return model_not_found(r, SUBJECT_SKU);
     }
@@ -184,7 +195,7 @@ enum result model_order_cancel(struct model *m, const struct command *c, struct 
         (was->status == ORDER_PAID && !model_room_beside_margin(m, 1))) {
         return RESULT_BACKLOG_FULL;
     }
-    if (rest.lines_count > 0 && m->order_slots.live == m->limits.orders_max) {
+    if (rest.lines_count > 0 && !model_order_fits(m, &rest)) {
         return model_full(r, LIMIT_ORDERS);
     }
     if (rest.lines_count == 0) {

@@ -12,7 +12,7 @@ uint32_t model_collect_lines(struct model *m, const struct command_line *lines, 
     for (uint32_t i = 0; i < count; i++) {
         int sku = model_find_sku(m, lines[i].sku);
         int offer = sku >= 0 ? model_offer_of(m, sale, sku) : -1;
-        if (offer < 0) {
+        if (sku < 0 || (offer < 0 && !model_is_catalogue(m, sale))) {
             return i + 1;
         }
         if (i == 0) {
@@ -26,7 +26,8 @@ uint32_t model_collect_lines(struct model *m, const struct command_line *lines, 
             o->lines_count++;
             o->lines[at].sku = sku;
             o->lines[at].quantity = 0;
-            o->lines[at].price = m->sales[sale].now.offers[offer].unit_price;
+            o->lines[at].price =
+                offer >= 0 ? m->sales[sale].now.offers[offer].unit_price : lines[i].unit_price;
             mention[at] = i + 1;
         }
         o->lines[at].quantity += lines[i].quantity;
@@ -38,7 +39,7 @@ uint32_t model_collect_lines(struct model *m, const struct command_line *lines, 
 static void name_unpaid(const struct model *m, const struct model_order *o,
                         const struct model_order *replaced, struct reply *r)
 {
-    for (int i = m->orders_count; i-- > 0 && m->format >= 2;) {
+    for (int i = m->orders_count; i-- > 0 && m->format >= 2 && !model_is_catalogue(m, o->sale);) {
         const struct model_order *x = &m->orders[i];
         if (x->sale == o->sale && x->user == o->user && x->status == ORDER_PENDING_PAYMENT &&
             x->pay_by > m->time && x != replaced) {
@@ -65,7 +66,10 @@ enum result model_check_quantity(const struct model *m, const struct model_order
                                  const uint32_t *mention, struct reply *r)
 {
     const struct command_sale *d = &m->sales[o->sale].now;
-    uint32_t max = d->offers[model_offer_of(m, o->sale, o->lines[line].sku)].units_per_order_max;
+    uint32_t max =
+        d->catalogue
+            ? QUANTITY_MAX
+            : d->offers[model_offer_of(m, o->sale, o->lines[line].sku)].units_per_order_max;
     if (o->lines[line].quantity <= max) {
         return RESULT_OK;
     }
@@ -84,6 +88,9 @@ enum result model_check_limits(struct model *m, const struct model_order *o,
 {
     const struct command_sale *d = &m->sales[o->sale].now;
     bool own = replaced != NULL && replaced->user == o->user;
+    if (d->catalogue) {
+        return RESULT_OK;
+    }
     if (!model_knows_past(m, o->sale, o->user)) {
         m->reached[PATH_USER_WANTED]++;
         r->detail = ARCHIVED_USER;
@@ -140,7 +147,7 @@ static enum result check_price(const struct model *m, const struct model_order *
         return RESULT_OK;
     }
     r->amount = total;
-    memcpy(r->currency, m->sales[o->sale].now.currency, 4);
+    memcpy(r->currency, o->currency[0] != '\0' ? o->currency : m->sales[o->sale].now.currency, 4);
     return total < 0 ? RESULT_TOTAL_BELOW_ZERO : RESULT_PRICE_CHANGED;
 }
 
@@ -205,6 +212,9 @@ enum result model_check_stock(struct model *m, const struct model_order *o,
                 wanted.of[part] > held.of[part] + model_left_by_sales(m, o, replaced, part) +
                                       model_allowance(m, o, part);
             m->reached[PATH_PARTS_MISSING] += s->has_parts && m->skus[part].missing > 0;
+            m->reached[PATH_CART_YIELDS] +=
+                model_is_catalogue(m, o->sale) &&
+                wanted.of[part] <= held.of[part] + model_available(m, part);
             m->about_sku = o->lines[line].sku;
             r->line = mention[line];
             r->flags |= m->sales[o->sale].now.figures_hidden ? REPLY_AVAILABLE_HIDDEN : 0;
@@ -216,7 +226,7 @@ enum result model_check_stock(struct model *m, const struct model_order *o,
     return RESULT_OK;
 }
 
-enum result model_check_room(const struct model *m, const struct model_order *o, struct reply *r)
+enum result model_check_room(struct model *m, const struct model_order *o, struct reply *r)
 {
     if (!model_room_beside_margin(m, 2)) {
         return RESULT_BACKLOG_FULL;
@@ -228,7 +238,7 @@ enum result model_check_room(const struct model *m, const struct model_order *o,
         model_live_members(m) == m->limits.eligibilities_max) {
         return model_full(r, LIMIT_ELIGIBILITIES);
     }
-    if (m->order_slots.live == m->limits.orders_max) {
+    if (!model_order_fits(m, o)) {
         return model_full(r, LIMIT_ORDERS);
     }
     return RESULT_OK;
@@ -303,7 +313,8 @@ void model_place(struct model *m, struct model_order *next, struct reply *r)
     int order = model_store_order(m, next);
     struct model_order *o = &m->orders[order];
     bool is_free = o->amount == 0 && m->format >= 2 && (o->replaces == 0 || o->extras.count == 0);
-    o->was_free = is_free && !m->sales[o->sale].now.free_orders_wait;
+    o->was_free =
+        is_free && !m->sales[o->sale].now.free_orders_wait && !model_is_catalogue(m, o->sale);
     m->reached[PATH_FREE_ORDER_WAITS] += is_free && !o->was_free;
     model_add_order_event(m, EVENT_ORDER_PLACED, order);
     if (o->was_free) {
@@ -347,6 +358,10 @@ enum result model_order_place(struct model *m, const struct command *c, struct r
     m->about_sale = o.sale;
     if (m->sales[o.sale].now.draft) {
         return model_not_found(r, SUBJECT_SALE);
+    }
+    enum result unsuited = model_check_request(m, o.sale, c, r);
+    if (unsuited != RESULT_OK) {
+        return unsuited;
     }
     r->line = model_collect_lines(m, c->order_place.lines, c->order_place.lines_count, o.sale, &o,
                                   mention);

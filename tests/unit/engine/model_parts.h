@@ -44,6 +44,16 @@ bool model_is_gift(const struct model *m, const struct model_order *o);
 /* It was paid, and gave its units to another order. */
 bool model_was_exchanged(const struct model_order *o);
 
+/* ---- model_catalogue.c ---- */
+
+/* sale may be -1. */
+bool model_is_catalogue(const struct model *m, int sale);
+/* How much of the pool of order lines is in use. */
+uint32_t model_line_records(const struct model *m);
+/* Whether memory has room for this order and its order lines. */
+bool model_order_fits(struct model *m, const struct model_order *o);
+void model_count_cart_event(struct model *m, enum event_kind kind, const struct model_order *o);
+
 /* ---- model_kits.c ---- */
 
 /* Units by the SKUs that have stock of their own, which are listed as they were first named. */

@@ -71,8 +71,42 @@
     X(PAST_COUNTED, "past: counted")                                                               \
     X(FORMAT_REFUSED, "needs format 5")
 
+/* Runs with a catalogue must reach these instead. The first ones are in the order of enum invalid_request. */
+#define CATALOGUE_PATHS(X)                                                                         \
+    X(INVALID_TOO_MANY_LINES, "invalid: too many lines")                                           \
+    X(INVALID_TOO_MANY_UNITS, "invalid: too many units")                                           \
+    X(INVALID_PRICE_NOT_ALLOWED, "invalid: price not allowed")                                     \
+    X(INVALID_SECOND_PRICE, "invalid: second price")                                               \
+    X(INVALID_PRICE_MISSING, "invalid: price missing")                                             \
+    X(INVALID_PRICE_IS_FIXED, "invalid: price is fixed")                                           \
+    X(INVALID_IN_CATALOGUE, "invalid: in catalogue")                                               \
+    X(INVALID_KIND_IS_FIXED, "invalid: kind is fixed")                                             \
+    X(CART_FORBIDDEN, "cart: user refused")                                                        \
+    X(CART_FREE, "cart: free")                                                                     \
+    X(CART_LONGEST, "cart: 100 order lines")                                                       \
+    X(CART_KIT, "long cart: kit")                                                                  \
+    X(CART_REPLACED, "long cart: replaced")                                                        \
+    X(CART_EXCHANGED, "long cart: exchanged")                                                      \
+    X(CART_REFUNDED, "long cart: part refunded")                                                   \
+    X(CART_SOLD_AGAIN, "long cart: sold again")                                                    \
+    X(CART_RECALLED, "long cart: recalled")                                                        \
+    X(CART_PRICE_KEPT, "cart: price kept")                                                         \
+    X(CART_REPRICED, "cart: new price")                                                            \
+    X(CART_CURRENCY_KEPT, "cart: currency kept")                                                   \
+    X(CART_DEADLINE_KEPT, "cart: deadline kept")                                                   \
+    X(CART_PAID_LATE, "cart: paid late")                                                           \
+    X(CART_REFUND_DUE, "cart: refund due")                                                         \
+    X(CART_NOTHING_DUE, "cart: no refund of 0")                                                    \
+    X(CART_YIELDS, "cart: entries first")                                                          \
+    X(CART_REORDERED, "cart: retry reordered")                                                     \
+    X(CART_USER_LEFT, "cart: user left")                                                           \
+    X(POOL_FULL, "order lines: full")                                                              \
+    X(POOL_FULL_AT_RECALL, "order lines: no recall")                                               \
+    X(CATALOGUE_REOPENED, "catalogue: reopened")
+#define CATALOGUE_PATHS_FIRST PATH_INVALID_TOO_MANY_LINES
+
 #define MODEL_PATH(name, text) PATH_##name,
-enum model_path { MODEL_PATHS(MODEL_PATH) PATH_COUNT };
+enum model_path { MODEL_PATHS(MODEL_PATH) CATALOGUE_PATHS(MODEL_PATH) PATH_COUNT };
 #undef MODEL_PATH
 
 #endif

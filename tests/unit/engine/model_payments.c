@@ -426,7 +426,7 @@ static bool passes_nobody(struct model *m, const struct model_order *o)
     struct reply unused = {0};
     model_units_add_order(m, &wanted, o);
     bool sells = model_sells(m, o->sale);
-    for (uint32_t i = 0; i < o->lines_count; i++) {
+    for (uint32_t i = 0; i < o->lines_count && !model_is_catalogue(m, o->sale); i++) {
         sells = sells && model_offer_of(m, o->sale, o->lines[i].sku) >= 0;
     }
     const uint32_t mention[ORDER_LINES_MAX] = {0};
@@ -583,6 +583,11 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         r->order = o->id;
         r->detail = ARCHIVED_USER;
         return RESULT_ARCHIVED;
+    }
+    if (refusal == RESULT_OK && !accepted && c->payment.amount == 0 &&
+        model_is_catalogue(m, o->sale)) {
+        m->reached[PATH_CART_NOTHING_DUE]++;
+        refusal = RESULT_ORDER_NOT_PAYABLE;
     }
     if (refunded > 0 && !model_room_beside_margin(m, m->format >= 3 ? 4 : 3)) {
         return RESULT_BACKLOG_FULL;

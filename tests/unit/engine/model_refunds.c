@@ -166,6 +166,7 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
         refund.quantity[i] =
             paid || m->format < 2 ? (int32_t)p->units[i] : 0; /* else they are on sale already */
         refund.total_quantity[i] = o->lines[i].refunded += p->units[i];
+        m->reached[PATH_CART_REFUNDED] += i >= OFFERED_LINES_MAX && p->units[i] > 0 && !p->whole;
         o->lines[i].consumed = p->whole && gone.count > 0 ? p->units[i] : 0;
     }
     if (gone.count > 0 && !p->were_gone) {
@@ -353,6 +354,7 @@ static struct model_event *regain(struct model *m, int order, int64_t amount,
     for (uint32_t i = 0; i < o->lines_count; i++) {
         uint32_t again = o->restorable ? o->lines[i].consumed : 0;
         refund.quantity[i] = -(int32_t)again;
+        m->reached[PATH_CART_SOLD_AGAIN] += i >= OFFERED_LINES_MAX && again > 0;
         refund.total_quantity[i] = o->lines[i].refunded -= again;
         o->lines[i].consumed = 0;
     }

@@ -22,6 +22,7 @@ static bool is_roomy(uint32_t live, uint32_t max)
 static bool has_room(const struct model *m)
 {
     return is_roomy(m->order_slots.live, m->limits.orders_max) &&
+           is_roomy(model_line_records(m), 4 * m->limits.orders_max) &&
            is_roomy(m->user_slots.live, m->limits.users_max) &&
            is_roomy(model_live_members(m), m->limits.eligibilities_max);
 }
@@ -88,7 +89,8 @@ static int first_sale_to_retire(const struct model *m)
     int best = -1;
     for (int i = 0; i < m->sales_count; i++) {
         const struct model_sale *s = &m->sales[i];
-        if (!s->parked && !s->retired && (best < 0 || s->due < m->sales[best].due)) {
+        if (!s->now.catalogue && !s->parked && !s->retired &&
+            (best < 0 || s->due < m->sales[best].due)) {
             best = i;
         }
     }
@@ -156,6 +158,16 @@ enum result model_draw_stored(struct model *m, const struct command *c, struct r
     return RESULT_OK;
 }
 
+static void forget_member(struct model *m, struct model_member *x)
+{
+    struct model_sale *s = &m->sales[x->sale];
+    x->gone = true;
+    s->moved = x->moved > s->moved ? x->moved : s->moved;
+    x->use_by = x->ends = 0;
+    model_slot_give(&m->member_slots, x->slot);
+    model_user_sync(m, x->user);
+}
+
 static void forget_order(struct model *m, int order)
 {
     struct model_order *o = &m->orders[order];
@@ -180,6 +192,10 @@ static void forget_order(struct model *m, int order)
         }
     }
     struct model_member *x = &m->members[model_find_member(m, o->sale, o->user)];
+    if (model_is_catalogue(m, o->sale) && !has_order_in_memory(m, o->sale, o->user)) {
+        forget_member(m, x);
+        m->reached[PATH_CART_USER_LEFT] += model_sells(m, o->sale) && m->users[o->user].slot == 0;
+    }
     if (x->retire_rank == 0 && !has_order_in_memory(m, o->sale, o->user)) {
         x->retire_rank = ++m->retire_ranks;
     }
@@ -260,11 +276,7 @@ static void retire_sale(struct model *m, int sale)
     if (has_order_in_memory(m, sale, x->user)) {
         return;
     }
-    x->gone = true;
-    s->moved = x->moved > s->moved ? x->moved : s->moved;
-    x->use_by = x->ends = 0;
-    model_slot_give(&m->member_slots, x->slot);
-    model_user_sync(m, x->user);
+    forget_member(m, x);
 }
 
 bool model_retire_one(struct model *m)

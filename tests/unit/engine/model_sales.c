@@ -89,7 +89,7 @@ static void sale_reply(const struct model *m, int sale, struct reply *r)
 static bool may_go_on(const struct model *m, int sale, const struct command_sale *d)
 {
     const struct model_sale *s = &m->sales[sale];
-    bool remembered = !s->parked && !s->retired && s->due > m->time;
+    bool remembered = s->now.catalogue || (!s->parked && !s->retired && s->due > m->time);
     return m->format >= 2 && remembered && (d->reopen || !s->closed);
 }
 
@@ -190,9 +190,20 @@ static void set_paused(struct model *m, int sale, bool paused)
     s->paused = paused;
 }
 
+/* A catalogue without an opening time opens now, unless it has opened before. */
+static struct command_sale with_opening(const struct model *m, struct command_sale d)
+{
+    int sale = model_find_sale(m, d.id);
+    if (d.catalogue && d.opens_ms == 0) {
+        bool has_opened = sale >= 0 && m->sales[sale].now.opens_ms < m->time;
+        d.opens_ms = has_opened ? m->sales[sale].now.opens_ms : m->time;
+    }
+    return d;
+}
+
 enum result model_sale_put(struct model *m, const struct command *c, struct reply *r)
 {
-    const struct command_sale *d = &c->sale_put;
+    const struct command_sale terms = with_opening(m, c->sale_put), *d = &terms;
     int sale = model_find_sale(m, d->id);
     m->about_sale = sale;
     if (sale < 0 && model_version_differs(d->expected_version, 0)) {
@@ -207,6 +218,9 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     if (sale >= 0 && model_version_differs(d->expected_version, m->sales[sale].version)) {
         r->version = m->sales[sale].version;
         return RESULT_STALE_VERSION;
+    }
+    if (sale >= 0 && d->catalogue != model_is_catalogue(m, sale)) {
+        return model_invalid(m, INVALID_KIND_IS_FIXED, 0, r);
     }
     if ((sale >= 0 && model_phase(m, sale) == SALE_CLOSED && !may_go_on(m, sale, d)) ||
         d->closes_ms <= m->time) {
@@ -248,6 +262,7 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     if (changed && m->format >= 5) { /* units are not kept for an offer that goes */
         model_look_at_sale(m, sale);
     }
+    m->reached[PATH_CATALOGUE_REOPENED] += s->now.catalogue && model_phase(m, sale) == SALE_CLOSED;
     model_note_stop(m, sale, d);
     s->closed = false;
     s->paused_total = s->now.opens_ms == d->opens_ms ? s->paused_total : 0;

@@ -1,6 +1,6 @@
 /* Property test: the engine against model.c, on random sequences of commands.
  *
- *     property [--seed N] [--count N] [--steps N] [--fair-from FORMAT] [--expect-unfair 1]
+ *     property [--seed N] [--count N] [--steps N] [--fair-from FORMAT] [--expect-unfair 1] [--catalogue 1]
  *
  * Each seed picks tiny limits and mixes all commands, replays, reused keys and unknown ids. After
  * every batch: every reply, every view, all events, the next deadline and the figures equal the
@@ -10,7 +10,9 @@
  *
  * From FAIRNESS_FORMAT on, or the format of --fair-from, some runs have greedy buyers, and tests/fairness
  * checks all. --fair-from 5 enforces each of its rules one format early. With --expect-unfair its violations are
- * counted, and progress, value and order must each have one. */
+ * counted, and progress, value and order must each have one.
+ *
+ * With --catalogue, every run has a catalogue sale beside its other sales. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,19 +28,23 @@
 #include "tests/unit/engine/compare/run.h"
 #include "tests/unit/rounds.h"
 
+/* So many seeds must reach every case. */
+#define SEEDS           1000
+#define CATALOGUE_SEEDS 128
+
 static uint64_t seed_now; /* read by the handler */
 static uint32_t fair_from = FAIRNESS_FORMAT;
-static bool expect_unfair;
+static bool expect_unfair, with_catalogue;
 static uint64_t unfair[FAIRNESS_RULES];
 
 /* A CHECK of the engine has said what is wrong, not where. */
 static void handle_abort(int signal_number)
 {
-    char line[128];
+    char line[160];
     int size =
         snprintf(line, sizeof line,
-                 "signal %d at seed %" PRIu64 "\nagain: property --seed %" PRIu64 " --count 1\n",
-                 signal_number, seed_now, seed_now);
+                 "signal %d at seed %" PRIu64 "\nagain: property --seed %" PRIu64 " --count 1%s\n",
+                 signal_number, seed_now, seed_now, with_catalogue ? " --catalogue 1" : "");
     ssize_t ignored = write(STDERR_FILENO, line, (size_t)size);
     (void)ignored;
     _exit(1);
@@ -176,6 +182,19 @@ static void one_batch(struct run *r)
     }
 }
 
+/* Adds what the catalogue and its shelf take. Long carts often use up the order lines. */
+static void make_room_for_catalogue(struct run *r, struct command_limits *l)
+{
+    uint32_t shelf = r->random.generator.population.shelf;
+    l->sales_max++;
+    l->skus_max += shelf;
+    l->events_max += 3 * shelf;
+    l->idempotency_max += shelf;
+    if (shelf > 0 && one_in(r, 2)) {
+        l->orders_max = 1 + shelf / 16 + below(r, shelf / 4);
+    }
+}
+
 static void init(struct run *r)
 {
     struct command c = {.kind = COMMAND_INIT};
@@ -208,6 +227,9 @@ static void init(struct run *r)
         c.init.limits.orders_max = 3 + below(r, 5);
         c.init.limits.idempotency_retention_ms = 3000;
     }
+    if (with_catalogue) {
+        make_room_for_catalogue(r, &c.init.limits);
+    }
     r->index = 1;
     r->random.time_ms = 1000;
     EXPECT(r, apply_command(r->engine, r->index, r->random.time_ms, &c).result == RESULT_OK,
@@ -230,11 +252,18 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
         mmap(NULL, sizeof *r->model, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     CHECK(r->model != MAP_FAILED);
     random_commands_init(&r->random, seed, r->model);
+    if (with_catalogue) {
+        random_commands_add_catalogue(&r->random, seed);
+    }
     init(r);
-    if (fair_from <= FORMAT_NEWEST) {
+    if (fair_from <= FORMAT_NEWEST && r->model->limits.skus_max <= FAIRNESS_SKUS_MAX) {
         r->fairness = fairness_create((struct fairness_options){
             .checks_ahead = fair_from < FAIRNESS_FORMAT, .report = check_fairness, .context = r});
-        r->random.greedy_from = seed % 5 < 2 || expect_unfair ? fair_from : 0;
+        bool is_greedy = seed % 5 < 2 && r->random.theme != THEME_CARTS;
+        r->random.greedy_from = is_greedy || expect_unfair ? fair_from : 0;
+    }
+    while (r->random.shelved < r->random.generator.population.shelf) {
+        one_batch(r);
     }
     for (r->step = 1; r->step <= steps; r->step++) {
         one_batch(r);
@@ -264,7 +293,7 @@ static uint64_t run_seed(uint64_t seed, uint64_t steps)
 
 int main(int argc, char **argv)
 {
-    uint64_t seed = 1, count = (uint64_t)rounds_of(1000), steps = 120;
+    uint64_t seed = 1, count = 0, steps = 120;
     signal(SIGABRT, handle_abort);
     for (int i = 1; i + 1 < argc; i += 2) {
         uint64_t value = strtoull(argv[i + 1], NULL, 10);
@@ -278,13 +307,17 @@ int main(int argc, char **argv)
             fair_from = (uint32_t)value;
         } else if (strcmp(argv[i], "--expect-unfair") == 0) {
             expect_unfair = value != 0;
+        } else if (strcmp(argv[i], "--catalogue") == 0) {
+            with_catalogue = value != 0;
         }
     }
+    int seeds = with_catalogue ? CATALOGUE_SEEDS : SEEDS;
+    count = count != 0 ? count : (uint64_t)rounds_of(seeds);
     uint64_t digests = 0;
     for (uint64_t i = 0; i < count; i++) {
         digests += run_seed(seed + i, steps);
     }
-    print_coverage(count >= 1000 && !expect_unfair);
+    print_coverage(with_catalogue, count >= (uint64_t)seeds && !expect_unfair);
     CHECK(!expect_unfair || (was_broken("progress") && was_broken("value") && was_broken("order")));
     CHECK(run_seed(seed, steps) == run_seed(seed, steps)); /* nothing but the seed decides */
     printf("%" PRIu64 " sequences of %" PRIu64 " batches from seed %" PRIu64 ", digests %016" PRIx64

@@ -73,7 +73,7 @@ static inline bool one_in(struct run *r, uint32_t n)
 }
 
 /* run.c */
-void print_coverage(bool demand);
+void print_coverage(bool of_catalogue, bool demand);
 
 /* books.c */
 /* After compare_sku of all SKUs: each order, and then the units of all. */

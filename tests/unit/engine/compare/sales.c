@@ -72,6 +72,7 @@ void compare_sale(struct run *r, int i)
     EXPECT(r, v.phase == model_phase(m, i), "sale");
     EXPECT(r, v.closes_ms == d->closes_ms && v.opens_ms == d->opens_ms, "sale");
     EXPECT(r, v.offers_count == d->offers_count, "sale");
+    EXPECT(r, !d->catalogue || !v.sold_out, "catalogue");
     EXPECT(r, v.draft == d->draft && v.figures_hidden == d->figures_hidden, "sale");
     EXPECT(r, v.rehearsal == d->rehearsal && v.open_to_all_ms == d->open_to_all_ms, "sale");
     EXPECT(r, v.granted_by == model_named(d), "sale");

@@ -82,6 +82,21 @@ static const uint8_t weights[][GENERATOR_WEIGHTS] = {
             [COMMAND_ORDER_REFUND] = 3,
             [COMMAND_PERSIST_ACK] = 5,
         },
+    [THEME_CARTS] =
+        {
+            [COMMAND_SALE_PUT] = 6,
+            [COMMAND_STOCK_ADJUST] = 3,
+            [COMMAND_ORDER_PLACE] = 30,
+            [COMMAND_ORDER_REPLACE] = 14,
+            [COMMAND_ORDER_CANCEL] = 3,
+            [COMMAND_ORDER_EXTEND] = 3,
+            [COMMAND_PAYMENT_APPLY] = 10,
+            [COMMAND_PAYMENT_REPORT] = 12,
+            [COMMAND_ORDER_EXCHANGE] = 14,
+            [COMMAND_ORDER_REFUND] = 10,
+            [COMMAND_PAYMENT_REFUNDED] = 8,
+            [COMMAND_PERSIST_ACK] = 10,
+        },
 };
 
 /* Where each part of the preparation begins. */
@@ -92,7 +107,8 @@ enum {
     STOCK = SKUS + ARRAY_COUNT(skus),
     KITS = STOCK + ARRAY_COUNT(skus),
     SALES = KITS + ARRAY_COUNT(kits),
-    PREPARATION_STEPS = SALES + 2,
+    CATALOGUE = SALES + 2,
+    PREPARATION_STEPS,
 };
 
 /* Makes a command of the preparation, which leaves something to sell. Returns false if this run omits it. */
@@ -116,8 +132,12 @@ static bool prepare(struct random_commands *r, uint32_t step, struct command *c)
     } else if (step < SALES) {
         generator_create_sku(g, kits[step - KITS], true, c);
         return step - KITS < r->kits;
-    } else {
+    } else if (step < CATALOGUE) {
         generator_command(g, COMMAND_SALE_PUT, c);
+    } else if (g->population.catalogue != NULL) {
+        generator_create_catalogue(g, c);
+    } else {
+        return false;
     }
     return true;
 }
@@ -167,6 +187,76 @@ static bool pay_after_delivery(struct random_commands *r)
     return true;
 }
 
+/* Units arrive for a waiting entry, and a cart asks for them. Returns false if nobody waits. */
+static bool race_an_entry(struct random_commands *r)
+{
+    const struct model *m = r->model;
+    const struct model_member *x = m->members;
+    while (x < m->members + m->members_count && (x->gone || !x->entry.ranked)) {
+        x++;
+    }
+    if (x == m->members + m->members_count) {
+        return false;
+    }
+    struct str sku = m->skus[m->skus[x->entry.sku].parts[0]].id;
+    struct command *c = r->step;
+    generator_command(&r->generator, COMMAND_STOCK_ADJUST, &c[0]);
+    c[0].stock_adjust.sku = sku;
+    c[0].stock_adjust.delta = x->entry.quantity;
+    c[1] = (struct command){.kind = COMMAND_ORDER_PLACE,
+                            .scope = STR_LITERAL("cart"),
+                            .key = c[0].key,
+                            .order_place = {.sale = str_from(r->generator.population.catalogue),
+                                            .user = str_from(users[0]),
+                                            .lines_count = 1,
+                                            .lines = {{.sku = sku, .quantity = 1}}}};
+    r->step_count = 2;
+    return true;
+}
+
+/* A cart gets nearly all its money back, and is then exchanged for a cheap unit. Returns false if no cart has money. */
+static bool exchange_after_refund(struct random_commands *r)
+{
+    const struct model *m = r->model;
+    const struct model_order *o = m->orders;
+    while (o < m->orders + m->orders_count &&
+           (o->gone || o->status != ORDER_PAID || !m->sales[o->sale].now.catalogue ||
+            o->amount - o->refunded < 2)) {
+        o++;
+    }
+    if (o == m->orders + m->orders_count) {
+        return false;
+    }
+    const struct command_line cheap = {
+        .sku = str_from(skus[1]), .quantity = 1, .has_price = true, .unit_price = 5};
+    struct command *c = r->step;
+    generator_command(&r->generator, COMMAND_ORDER_REFUND, &c[0]);
+    memset(&c[0].order_refund, 0, sizeof c[0].order_refund);
+    c[0].order_refund.order = o->id;
+    c[0].order_refund.amount = o->amount - o->refunded - 1;
+    c[1] = (struct command){
+        .kind = COMMAND_ORDER_EXCHANGE,
+        .scope = STR_LITERAL("cart"),
+        .key = c[0].key,
+        .order_exchange = {.order = o->id, .restock = true, .lines_count = 1, .lines = {cheap}}};
+    r->step_count = 2;
+    return true;
+}
+
+/* Returns false if the step is to be an ordinary one. */
+static bool begin_catalogue_step(struct random_commands *r)
+{
+    struct generator *g = &r->generator;
+    const struct command_line *lines;
+    if (command_lines(&r->step[0], &lines) > 1 && generator_one_in(g, 4)) {
+        generator_rephrase(g, &r->step[0]); /* a retry, before its key is forgotten */
+        return true;
+    }
+    return (generator_one_in(g, 6) && race_an_entry(r)) ||
+           (generator_one_in(g, 32) && exchange_after_refund(r)) ||
+           (generator_one_in(g, 100) && pay_after_delivery(r));
+}
+
 static void begin_step(struct random_commands *r)
 {
     struct generator *g = &r->generator;
@@ -174,9 +264,16 @@ static void begin_step(struct random_commands *r)
     r->step_next = 0;
     r->step_count = 1;
     while (r->prepared < PREPARATION_STEPS) {
+        if (r->prepared == SKUS + 1 && r->shelved < g->population.shelf) {
+            r->step_count = generator_stock_shelf(g, r->shelved++, r->step);
+            return;
+        }
         if (prepare(r, r->prepared++, first)) {
             return;
         }
+    }
+    if (g->population.catalogue != NULL && r->archived == 0 && begin_catalogue_step(r)) {
+        return;
     }
     uint64_t archived = r->archived;
     r->archived = 0;
@@ -259,5 +356,21 @@ void random_commands_init(struct random_commands *r, uint64_t seed, const struct
     g->population.contested = r->theme == THEME_WAITING;
     if (r->theme == THEME_AFTER_SALE) { /* orders leave memory after their sale */
         g->population.sale_ms = 4000;
+    }
+}
+
+/* The model's cost grows with the square of the shelf, so few runs have a large one. */
+void random_commands_add_catalogue(struct random_commands *r, uint64_t seed)
+{
+    struct generator_population *p = &r->generator.population;
+    bool is_contested = seed % 4 == 1;
+    r->format = FORMAT_NEWEST;
+    r->theme = is_contested ? THEME_WAITING : THEME_CARTS;
+    r->kits = ARRAY_COUNT(kits);
+    p->catalogue = "shop";
+    p->lenient = true;
+    p->contested = is_contested;
+    if (seed % 2 == 0) {
+        p->shelf = seed % 16 == 0 ? ORDER_LINES_MAX : OFFERED_LINES_MAX + 2;
     }
 }

@@ -14,6 +14,7 @@ enum theme {
     THEME_PAYING,     /* extras, and payments under way */
     THEME_AFTER_SALE, /* exchanges, refunds and disputes */
     THEME_WAITING,    /* few units, and a waiting line */
+    THEME_CARTS,      /* the life of carts */
 };
 
 struct random_commands {
@@ -27,6 +28,7 @@ struct random_commands {
     bool lone;            /* the cluster has no database */
     uint32_t greedy_from; /* the format from which most steps are greedy; 0: none */
     uint32_t prepared;    /* steps of the preparation so far */
+    uint32_t shelved;     /* SKUs of the catalogue's shelf so far */
     struct command step[GENERATOR_STEP_MAX];
     uint32_t step_count, step_next;
     struct command history[RANDOM_HISTORY_MAX];
@@ -36,6 +38,8 @@ struct random_commands {
 };
 
 void random_commands_init(struct random_commands *r, uint64_t seed, const struct model *model);
+/* Gives the run a catalogue beside its other sales. Call it before the first command. */
+void random_commands_add_catalogue(struct random_commands *r, uint64_t seed);
 /* Its texts stay until the next run begins. */
 void random_command(struct random_commands *r, const struct engine *engine, struct command *c);
 /* A command that needs an order from PostgreSQL is mostly sent again after a recall. */
