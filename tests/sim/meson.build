@@ -30,6 +30,8 @@ test('sim engine sample', sim, suite: 'sim', priority: 2, timeout: 600,
 # Fairness over time. In the seeds above, hardly any user returns to a sale whose orders have left memory.
 test('sim drops', sim, suite: 'sim-long', timeout: 600,
   args: ['--machine', 'engine', '--drops', '--count', '40', '--duration', '12', '--twice-every', '25', '--quiet'])
+test('sim catalogue', sim, suite: 'sim-long', timeout: 600,
+  args: ['--machine', 'engine', '--catalogue', '--count', '12', '--duration', '8', '--quiet'])
 # Processes, their counts, and an end that is asked for.
 test('sim campaign', sim, suite: 'sim', timeout: 300,
   args: ['--count', '8', '--jobs', '2', '--duration', '5', '--quiet'])

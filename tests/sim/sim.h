@@ -76,6 +76,7 @@ struct sim_options {
     bool log_shortens;     /* what a log refuses it cuts off instead */
     bool disk_unwatched;   /* nobody leaves a disk that is silent, nor ends */
     bool fair_in_format_5; /* tests/fairness checks a format that lacks its rules */
+    bool catalogue;        /* most orders are carts of a catalogue sale */
     bool drops;            /* few greedy buyers return for sale after sale */
     bool founding;         /* sim_founding.c */
     bool founding_unasked; /* nodes begin a cluster without asking who has data */

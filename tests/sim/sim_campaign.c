@@ -21,6 +21,8 @@
 
 /* With --drops, this many seeds must reach each rule that holds over time. */
 #define DROPS_SEEDS_MIN 40
+/* With --catalogue, this many seeds must reach each situation of carts. */
+#define CATALOGUE_SEEDS_MIN 12
 
 struct worker {
     uint64_t seed; /* under way */
@@ -246,11 +248,23 @@ static bool says_never(bool never, const char *what)
     return never;
 }
 
+static bool misses_carts(const struct sim_stats *t)
+{
+    bool never = false;
+    for (unsigned i = SIM_REACHED_CARTS; t->seeds >= CATALOGUE_SEEDS_MIN && i < SIM_REACHED; i++) {
+        never |= says_never(t->reached[i] == 0, sim_reached_name((enum sim_reached)i));
+    }
+    return never;
+}
+
 /* A simulator that has silently stopped to hurt finds nothing for ever. */
 static bool is_toothless(const struct sim_campaign *c, const struct sim_stats *t)
 {
     uint64_t on = c->options->faults;
     bool never = false;
+    if (c->options->catalogue) {
+        return misses_carts(t);
+    }
     if (t->seeds < SIM_FIRED_SEEDS) {
         return false;
     }
@@ -270,7 +284,7 @@ static bool is_toothless(const struct sim_campaign *c, const struct sim_stats *t
     never |= says_never(c->options->machine->engine != NULL &&
                             (t->audit_entries == 0 || t->revocations == 0),
                         "commands of format 4: authors and revocations");
-    for (unsigned i = 0; t->database_checked > 0 && i < SIM_REACHED; i++) {
+    for (unsigned i = 0; t->database_checked > 0 && i < SIM_REACHED_CARTS; i++) {
         never |= says_never(t->reached[i] == 0, sim_reached_name((enum sim_reached)i));
     }
     return never;

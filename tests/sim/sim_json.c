@@ -60,7 +60,7 @@ static void read_refund(const char **json, struct sim_op *op)
     op->refund = true;
     op->row.order.refunded_amount = number(json, "");
     for (size_t i = 0; !skip(json, "]"); i++) {
-        CHECK(i < ORDER_LINES_MAX);
+        CHECK(i < SIM_LINES_MAX);
         op->row.order.refunded[i] = (uint16_t)number(json, i == 0 ? ",\"units\":[" : ",");
     }
 }

@@ -141,7 +141,7 @@ static void usage(void)
             "                    [--disable-guard NAME] [--expect-violation]\n"
             "                    [--expect-check NAME] [--nodes N] [--commands N]\n"
             "                    [--only NUMBER,...] [--no-database] [--shrink]\n"
-            "                    [--founding] [--drops]\n"
+            "                    [--founding] [--drops] [--catalogue]\n"
             "                    [--shrink-runs N] [--trace FILE|-] [--list-faults] [--verbose]\n"
             "                    [--quiet]\n");
     exit(2);
@@ -274,6 +274,7 @@ int main(int argc, char **argv)
         {"expect-violation", no_argument, NULL, 'e'},
         {"founding", no_argument, NULL, 'F'},
         {"drops", no_argument, NULL, 'G'},
+        {"catalogue", no_argument, NULL, 'U'},
         {"verbose", no_argument, NULL, 'v'},
         {"quiet", no_argument, NULL, 'q'},
         {NULL, 0, NULL, 0},
@@ -304,6 +305,9 @@ int main(int argc, char **argv)
             break;
         case 'G':
             options.drops = true;
+            break;
+        case 'U':
+            options.catalogue = true;
             break;
         case 'F':
             options.founding = true;

@@ -22,6 +22,7 @@ struct order_view;
 #define SIM_NAME_SIZE  48
 #define SIM_TEXT_SIZE  64
 #define SIM_LABEL_SIZE 24
+#define SIM_LINES_MAX  30 /* of an order: one for each SKU of the workload */
 
 enum sim_table { ROW_ORDER, ROW_LINE, ROW_PAYMENT, ROW_OUTBOX, ROW_ELIGIBILITY, ROW_STOCK };
 #define SIM_TABLES 6
@@ -44,9 +45,9 @@ struct sim_row_order {
     int64_t restocked; /* -1: NULL */
     uint64_t shard, from_line, rehearsal, replaces, replaced_by;
     struct sim_total total;
-    uint16_t refunded[ORDER_LINES_MAX]; /* holdfast.order_lines has it */
+    uint16_t refunded[SIM_LINES_MAX]; /* holdfast.order_lines has it */
     uint16_t consumed
-        [ORDER_LINES_MAX]; /* holdfast.refunds: units of the last whole refund, unless restocked */
+        [SIM_LINES_MAX]; /* holdfast.refunds: units of the last whole refund, unless restocked */
 };
 
 struct sim_row_line {

@@ -71,6 +71,9 @@ void sim_shrink_command(const struct sim_options *o, const char *guard, char *ou
     if (guard != NULL) {
         append(out, size, " --disable-guard %s", guard);
     }
+    if (o->catalogue) {
+        append(out, size, " --catalogue");
+    }
     if (o->drops) {
         append(out, size, " --drops");
     }

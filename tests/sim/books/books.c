@@ -63,8 +63,10 @@ static struct book_order *add_order(struct sim_books *b, const struct order_view
     }
     for (uint32_t i = 0; i < v->lines_count; i++) {
         const struct line_view *l = &v->lines[i];
-        o->lines[i] =
-            (struct book_line){sim_kit_find(l->sku), sim_plain_sku(l->sku), l->quantity, 0};
+        o->lines[i] = (struct book_line){.kit = sim_kit_find(l->sku),
+                                         .plain = sim_plain_sku(l->sku),
+                                         .held = l->quantity,
+                                         .price = l->unit_price};
         CHECK(o->lines[i].kit != NULL || o->lines[i].plain >= 0);
         o->goods += l->unit_price * l->quantity;
     }
@@ -135,6 +137,26 @@ static void count_links(struct sim_books *b, const struct book_order *o, const s
     }
 }
 
+/* A cart is paid only by a confirmation, and one that cost nothing is owed no refund. */
+static void check_cart(struct sim_books *b, const struct book_order *o, const struct event_view *v)
+{
+    BOOKS_REQUIRE(b, v->kind != EVENT_ORDER_PAID || v->payment.len > 0, o->id,
+                  "a cart is paid without a confirmation");
+    BOOKS_REQUIRE(b, v->kind != EVENT_ORDER_REFUND_DUE || v->amount > 0, o->id,
+                  "a refund of 0 is due for a cart");
+    books_count(b, REACHED_CART_PAID_LATE,
+                v->kind == EVENT_ORDER_PAID && o->status == ORDER_EXPIRED);
+    if (o->lines_count <= OFFERED_LINES_MAX) {
+        return;
+    }
+    books_count(b, o->replaces != 0 ? REACHED_CART_REPLACED : REACHED_CART_PLACED,
+                v->kind == EVENT_ORDER_PLACED);
+    books_count(b, REACHED_CART_EXCHANGED, v->kind == EVENT_ORDER_EXCHANGED);
+    books_count(b, REACHED_CART_REFUNDED,
+                books_is_refund(v->kind) && v->refund.quantity[OFFERED_LINES_MAX] > 0);
+    books_count(b, REACHED_CART_RECALLED, o->recalled);
+}
+
 /* Returns the order that it changed; 0: none. */
 static uint64_t take_event(struct sim_books *b, const struct event_view *v)
 {
@@ -155,6 +177,9 @@ static uint64_t take_event(struct sim_books *b, const struct event_view *v)
     check_announced(b, o, v);
     check_under_way(b, o, v);
     check_closed(b, o, v, creates);
+    if (books_is_catalogue(v->order.sale)) {
+        check_cart(b, o, v);
+    }
     books_take_money(b, o, v);
     books_take_units(b, o, v);
     count_links(b, o, v);

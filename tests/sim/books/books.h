@@ -16,13 +16,14 @@ void sim_books_applied(struct sim_books *b, const struct engine *e);
 
 /* ---- between the files ---- */
 
-#define BOOK_LINES_MAX 4 /* the workload's orders are small */
+#define BOOK_LINES_MAX SIM_LINES_MAX
 
 struct book_line {
     const struct sim_kit *kit; /* NULL: a plain SKU */
     int plain;
     int64_t held;     /* units that were not given back */
     int64_t consumed; /* units that a won dispute must sell again */
+    int64_t price;
 };
 
 struct book_order {
@@ -77,6 +78,10 @@ static inline bool books_is_refund(enum event_kind kind)
 {
     return kind == EVENT_ORDER_REFUNDED || kind == EVENT_ORDER_PARTIALLY_REFUNDED;
 }
+static inline bool books_is_catalogue(struct str sale)
+{
+    return str_equal(sale, STR_LITERAL(SIM_CATALOGUE));
+}
 /* A violation unless `holds`. It is named after the calling function. */
 #define BOOKS_REQUIRE(b, holds, order, what)                                                       \
     ((holds)                                                                                       \
@@ -97,7 +102,7 @@ void books_check_offers(struct sim_books *b, const struct engine *e);
 void books_take_offer(struct sim_books *b, const struct event_view *v);
 /* After a raise, because format 1 reports no changes of sales. */
 void books_read_offers(struct sim_books *b, const struct engine *e);
-/* -1: it is not on offer. */
+/* -1: it is not on offer. In the catalogue, it is the order line's own price. */
 int64_t books_price_today(struct sim_books *b, struct str sale, const struct book_line *line);
 
 #endif

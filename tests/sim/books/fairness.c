@@ -27,7 +27,8 @@ static uint32_t choose_last_format(const struct sim_options *options)
     if (options->fair_in_format_5) {
         return 5;
     }
-    return options->drops ? FORMAT_NEWEST : generator_format_of_seed(options->seed);
+    return options->drops || options->catalogue ? FORMAT_NEWEST
+                                                : generator_format_of_seed(options->seed);
 }
 
 void sim_fairness_create(struct sim *s)
@@ -36,6 +37,7 @@ void sim_fairness_create(struct sim *s)
         .checks_ahead = s->options.fair_in_format_5, .report = check_fairness, .context = s};
     sim_workload_greedy_from = options.checks_ahead ? 5 : FAIRNESS_FORMAT;
     sim_workload_last_format = choose_last_format(&s->options);
+    sim_workload_catalogue = s->options.catalogue;
     sim_workload_drops = s->options.drops;
     if (s->options.machine->engine == NULL || sim_workload_greedy_from > sim_workload_last_format) {
         return;

@@ -70,7 +70,7 @@ static int64_t price_changing(struct sim_books *b, const struct book_order *o, s
 {
     int64_t sum = 0;
     for (const struct book_line *l = lines; l < lines + BOOK_LINES_MAX; l++) {
-        int64_t units = l->held - units_staying(b, o, l, format);
+        int64_t units = l->held > 0 ? l->held - units_staying(b, o, l, format) : 0;
         if (units > 0 && books_price_today(b, sale, l) < 0) {
             return -1;
         }
@@ -81,6 +81,7 @@ static int64_t price_changing(struct sim_books *b, const struct book_order *o, s
 
 struct settlement {
     int64_t credit, surplus;
+    bool may_be_rounding; /* events do not show whether a waiver has lowered a cart's prices */
 };
 
 /* The old units pay for the new ones. A difference that was waived never becomes money, and stays with its units. Nothing is
@@ -90,10 +91,12 @@ static struct settlement settle(struct sim_books *b, const struct book_order *o,
 {
     const struct book_order *old = books_order(b, o->replaces);
     bool any_stays = false, any_is_new = false, takes_over = false;
+    int64_t new_units = 0;
     for (uint32_t i = 0; i < o->lines_count; i++) {
         bool stays = units_staying(b, o, &o->lines[i], format) > 0;
         any_stays = any_stays || stays;
         any_is_new = any_is_new || !stays;
+        new_units += stays ? 0 : o->lines[i].held;
         takes_over = takes_over || (!stays && v->lines[i].unit_price !=
                                                   books_price_today(b, v->sale, &o->lines[i]));
     }
@@ -103,8 +106,9 @@ static struct settlement settle(struct sim_books *b, const struct book_order *o,
     int64_t today = price_changing(b, o, v->sale, b->given, format);
     bool even =
         any_is_new && today >= 0 && today == price_changing(b, o, v->sale, o->lines, format);
-    return (struct settlement){credit,
-                               even || (format >= 6 && takes_over) ? 0 : b->given_back - credit};
+    return (struct settlement){
+        credit, even || (format >= 6 && takes_over) ? 0 : b->given_back - credit,
+        books_is_catalogue(v->sale) && any_stays && b->given_back - credit < new_units};
 }
 
 static void check_credit(struct sim_books *b, struct book_order *o, const struct event_view *v)
@@ -124,6 +128,9 @@ static void check_credit(struct sim_books *b, struct book_order *o, const struct
     /* A price cut that earlier refunds have returned is not refunded again. */
     if (format_has_rule(b->format, RULE_ONLY_HELD_MONEY_BUYS)) {
         b->difference_refunded = smaller(first->refunded, b->price_cut);
+    }
+    if (expected.may_be_rounding) {
+        b->difference_refunded = b->difference;
     }
     books_count(b, REACHED_EXCHANGED_CHEAPER, b->difference > 0);
     books_count(b, REACHED_EXCHANGED_DEARER, o->credit < o->goods);

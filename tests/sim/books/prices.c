@@ -46,6 +46,9 @@ void books_read_offers(struct sim_books *b, const struct engine *e)
 
 int64_t books_price_today(struct sim_books *b, struct str sale, const struct book_line *line)
 {
+    if (books_is_catalogue(sale)) {
+        return line->price;
+    }
     return *price_of(b, sale,
                      str_from(line->kit != NULL ? line->kit->name : sim_plain_skus[line->plain]));
 }

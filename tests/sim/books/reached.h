@@ -29,7 +29,15 @@
     X(KIT_ORDERED, "orders of kits")                                                               \
     X(KIT_RETURNED, "kits given back")                                                             \
     X(KIT_FROM_LINE, "kits from the waiting line")                                                 \
-    X(UNITS_KEPT, "offers seen with kept units")
+    X(UNITS_KEPT, "offers seen with kept units")                                                   \
+    X(CART_PLACED, "long carts")                                                                   \
+    X(CART_REPLACED, "long carts replaced")                                                        \
+    X(CART_EXCHANGED, "long carts exchanged")                                                      \
+    X(CART_REFUNDED, "refunds beyond order line 16")                                               \
+    X(CART_RECALLED, "changes of recalled long carts")                                             \
+    X(CART_PAID_LATE, "carts paid late")
+/* The situations from this one on need --catalogue. */
+#define SIM_REACHED_CARTS REACHED_CART_PLACED
 
 enum sim_reached {
 #define X(name, text) REACHED_##name,

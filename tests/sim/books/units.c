@@ -115,7 +115,8 @@ void books_take_stock(struct sim_books *b, const struct event_view *v)
 
 void books_check_stock(struct sim_books *b, const struct engine *e)
 {
-    for (int part = 0; part < SIM_PLAIN_SKUS; part++) {
+    int parts = sim_workload_catalogue ? SIM_PLAIN_SKUS : SIM_OFFERED_SKUS;
+    for (int part = 0; part < parts; part++) {
         const struct book_stock *s = &b->stock[part];
         struct sku_view v;
         if (engine_get_sku(e, str_from(sim_plain_skus[part]), &v) &&

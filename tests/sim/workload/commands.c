@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/format.h"
 #include "tests/generator/greedy.h"
 #include "tests/sim/sim_machine.h"
@@ -20,6 +21,7 @@ bool sim_machine_engine_persisted;
 uint32_t sim_workload_greedy_from = UINT32_MAX;
 uint32_t sim_workload_last_format = FORMAT_NEWEST;
 bool sim_workload_drops;
+bool sim_workload_catalogue;
 
 static const uint8_t weights[GENERATOR_WEIGHTS] = {
     [COMMAND_SKU_PUT] = 30,
@@ -68,7 +70,7 @@ static const uint8_t weights[GENERATOR_WEIGHTS] = {
     [STORY_WAIT_FOR_TWO] = 8,
 };
 
-/* The simulated database has short columns and no notes, and the books expect small orders. */
+/* The simulated database has short columns and no notes. */
 static struct generator_population population_at(int64_t now_ms)
 {
     static char user_texts[USERS][8], sale_texts[SALES][32];
@@ -86,11 +88,13 @@ static struct generator_population population_at(int64_t now_ms)
         kits[i] = sim_kits[i].name;
     }
     return (struct generator_population){
-        .skus = GENERATOR_NAMES(sim_plain_skus),
+        .skus = {.items = sim_plain_skus, .count = SIM_OFFERED_SKUS},
         .kits = GENERATOR_NAMES(kits),
         .sales = GENERATOR_NAMES(sales),
         .users = GENERATOR_NAMES(users),
-        .skus_usual = SIM_PLAIN_SKUS,
+        .catalogue = sim_workload_catalogue ? SIM_CATALOGUE : NULL,
+        .shelf = SIM_SHELF_SKUS,
+        .skus_usual = SIM_OFFERED_SKUS,
         .lines_max = 4,
         .order_texts = 1,
         .text_size_max = SIM_LABEL_SIZE - 1,
@@ -117,7 +121,7 @@ static void make_init(struct command *c)
     memset(c->init.hash_seed, 2, sizeof c->init.hash_seed);
     c->init.shards = SIM_ENGINE_SHARDS;
     c->init.limits = (struct command_limits){
-        .skus_max = SIM_PLAIN_SKUS + SIM_KITS,
+        .skus_max = (sim_workload_catalogue ? SIM_PLAIN_SKUS : SIM_OFFERED_SKUS) + SIM_KITS,
         .sales_max = SIM_SALES_MAX,
         .users_max = USERS - 4,
         .eligibilities_max = 48,
@@ -140,8 +144,28 @@ static void add(struct batch_builder *b, const struct command *c)
     }
 }
 
+/* Makes the commands that deliver a SKU of the shelf, if one is missing or low. Returns how many there are. */
+static uint32_t refill_shelf(struct generator *g, struct command step[static GENERATOR_STEP_MAX])
+{
+    uint32_t first = generator_below(g, SIM_SHELF_SKUS);
+    for (uint32_t i = 0; i < SIM_SHELF_SKUS; i++) {
+        uint32_t number = (first + i) % SIM_SHELF_SKUS;
+        struct sku_view v;
+        if (!engine_get_sku(g->engine, str_from(sim_plain_skus[SIM_OFFERED_SKUS + number]), &v) ||
+            v.available < 3) {
+            return generator_stock_shelf(g, number, step);
+        }
+    }
+    return 0;
+}
+
 static uint32_t make_step(struct generator *g, struct command step[static GENERATOR_STEP_MAX])
 {
+    uint32_t delivered =
+        sim_workload_catalogue && generator_one_in(g, 4) ? refill_shelf(g, step) : 0;
+    if (delivered > 0) {
+        return delivered;
+    }
     if (g->format < sim_workload_greedy_from) {
         return generator_step(g, weights, step);
     }
@@ -165,7 +189,7 @@ static void add_step(struct generator *g, struct batch_builder *b)
         } else if (c->kind == COMMAND_DENY_PUT && sim_workload_drops) {
             generator_command(g, COMMAND_DENY_REMOVE, c); /* too few users would be left */
         } else if (c->kind == COMMAND_SKU_PUT) {
-            if (generator_one_in(g, 50)) {
+            if (!sim_workload_catalogue && generator_one_in(g, 50)) {
                 c->sku_put.sku = STR_LITERAL("one-too-many");
             }
             sim_kit_put(sim_kit_find(c->sku_put.sku), c); /* the books know its parts */

@@ -1,7 +1,9 @@
 /* kits: the workload's SKUs that are made of parts. The checks read the parts here, and never ask the engine for them. */
 #include "tests/sim/workload/workload.h"
 
-const char *const sim_plain_skus[SIM_PLAIN_SKUS] = {"sku0", "sku1", "sku2", "sku3", "sku4", "sku5"};
+const char *const sim_plain_skus[SIM_PLAIN_SKUS] = {
+    "sku0", "sku1", "sku2", "sku3", "sku4", "sku5", "c0",  "c1",  "c2",  "c3",  "c4",  "c5",
+    "c6",   "c7",   "c8",   "c9",   "c10",  "c11",  "c12", "c13", "c14", "c15", "c16", "c17"};
 
 /* A pack shares the waiting line of its part. */
 const struct sim_kit sim_kits[SIM_KITS] = {

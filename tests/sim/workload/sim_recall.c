@@ -79,7 +79,7 @@ static void read_row(const struct engine *e, const struct sim_row_order *o, stru
             (struct extra){str_from(o->total.extras[i].label), o->total.extras[i].amount};
     }
     const struct sim_row *line;
-    while (q->lines_count < ORDER_LINES_MAX &&
+    while (q->lines_count < SIM_LINES_MAX &&
            (line = sim_rows_find(r, ROW_LINE, sim_row_line_key(o->id, q->lines_count + 1u))) !=
                NULL) {
         q->lines[q->lines_count].sku = str_from(line->line.sku);

@@ -7,9 +7,13 @@
 #include "tests/generator/generator.h"
 #include "tests/sim/sim_rows.h"
 
-#define SIM_PLAIN_SKUS 6 /* sku0, sku1 and so on */
-#define SIM_KITS       6
-#define SIM_SALES_MAX  32
+#define SIM_CATALOGUE    "shop"
+#define SIM_OFFERED_SKUS 6  /* sku0, sku1 and so on */
+#define SIM_SHELF_SKUS   18 /* c0, c1 and so on, which only carts name */
+#define SIM_PLAIN_SKUS   (SIM_OFFERED_SKUS + SIM_SHELF_SKUS)
+#define SIM_KITS         6
+#define SIM_SALES_MAX    32
+_Static_assert(SIM_PLAIN_SKUS + SIM_KITS <= SIM_LINES_MAX, "a row has room for every order");
 
 /* ---- commands.c ---- */
 
@@ -19,6 +23,8 @@ extern uint32_t sim_workload_greedy_from;
 extern uint32_t sim_workload_last_format;
 /* Most steps are greedy, and the users are so few that each has several orders in a sale. */
 extern bool sim_workload_drops;
+/* Most orders are carts of SIM_CATALOGUE. */
+extern bool sim_workload_catalogue;
 
 /* Adds some commands to the batch. id: different for each batch. */
 void sim_workload_add(struct prng *prng, const struct engine *e, uint64_t id, int64_t now_ms,
