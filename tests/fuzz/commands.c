@@ -6,6 +6,7 @@
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "proto/record/audit.h"
+#include "proto/record/catalogue.h"
 #include "proto/record/order_id.h"
 
 #define T(literal) STR_LITERAL(literal)
@@ -50,6 +51,35 @@ static struct command_sale sale(void)
     s.offers[0] = (struct command_offer){T("A"), 1999, 4, 1};
     s.offers[1] = (struct command_offer){T("B"), 500, 2, 0};
     return s;
+}
+
+/* A catalogue, and a priced cart with more order lines than other sales allow. */
+#define CATALOGUE_FIRST 57
+static bool catalogue_example(unsigned i, struct command *c)
+{
+    switch (i - CATALOGUE_FIRST) {
+    case 0:
+        c->kind = COMMAND_SALE_PUT;
+        c->sale_put = (struct command_sale){.id = T("shop"),
+                                            .catalogue = true,
+                                            .currency = "EUR",
+                                            .closes_ms = CATALOGUE_CLOSES_MS,
+                                            .payment_timeout_ms = 5000,
+                                            .orders_per_user_max = CATALOGUE_ORDERS_PER_USER};
+        return true;
+    case 1:
+        c->kind = COMMAND_ORDER_PLACE;
+        c->key = T("o3");
+        c->order_place = (struct command_order){
+            .sale = T("shop"), .user = T("guest"), .lines_count = OFFERED_LINES_MAX + 1};
+        for (unsigned line = 0; line < c->order_place.lines_count; line++) {
+            c->order_place.lines[line] = (struct command_line){
+                .sku = T("A"), .quantity = 1, .has_price = true, .unit_price = 1290};
+        }
+        return true;
+    default:
+        return false;
+    }
 }
 
 /* A sale of its own, with a pack of two A. Its order gets extras, is paid after a delay, and is exchanged. */
@@ -115,7 +145,7 @@ static bool later_example(unsigned i, struct command *c)
         *c = (struct command){COMMAND_DRAW_STORED, T("sys"), .draw_stored = {T("t")}};
         return true;
     default:
-        return false;
+        return catalogue_example(i, c);
     }
 }
 

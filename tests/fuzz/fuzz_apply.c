@@ -10,7 +10,7 @@
  * reads agree: script/reads.h.
  *
  * fuzz_seeds also checks the generator: in every format, each kind of that format must succeed.
- * So must each older kind with the fields that format 5 gave it. */
+ * So must each older kind with the fields that format 5 gave it, and each kind that can name the order lines of a long cart. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,6 +23,7 @@
 #include "proto/command/batch.h"
 #include "proto/command/reply.h"
 #include "proto/format.h"
+#include "proto/format_rules.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/script/compact.h"
 #include "tests/fuzz/script/orders.h"
@@ -88,6 +89,11 @@ static uint64_t succeeded_in_form_5;
     (1ull << COMMAND_SKU_PUT | 1ull << COMMAND_SALE_PUT | 1ull << COMMAND_ORDER_PLACE |            \
      1ull << COMMAND_ORDER_DESCRIBE | 1ull << COMMAND_PAYMENT_REPORT |                             \
      1ull << COMMAND_ORDER_RECALL)
+/* Likewise with more order lines than a sale with offers allows. */
+static uint64_t succeeded_with_long_cart;
+static const uint8_t kinds_with_lines[] = {COMMAND_ORDER_PLACE,  COMMAND_ORDER_REPLACE,
+                                           COMMAND_ORDER_CANCEL, COMMAND_ORDER_EXCHANGE,
+                                           COMMAND_ORDER_REFUND, COMMAND_ORDER_RECALL};
 
 struct run {
     struct engine *engine, *twin;
@@ -98,6 +104,7 @@ struct run {
     struct batch_builder batch;
     uint8_t kinds[BATCH_COMMANDS_MAX]; /* of the commands in the batch */
     bool in_form_5[BATCH_COMMANDS_MAX];
+    bool has_long_cart[BATCH_COMMANDS_MAX];
     bool is_stray[BATCH_COMMANDS_MAX]; /* a payment whose scope is not "pay" */
     uint64_t strays[STRAYS_MAX];       /* the newest orders that accepted one */
     uint32_t strays_count;
@@ -124,6 +131,7 @@ static void check_reply(void *ctx, uint32_t position, const struct reply *reply)
     if (reply->result == RESULT_OK) {
         succeeded[r->format] |= 1ull << r->kinds[position];
         succeeded_in_form_5 |= (uint64_t)r->in_form_5[position] << r->kinds[position];
+        succeeded_with_long_cart |= (uint64_t)r->has_long_cart[position] << r->kinds[position];
         if (r->is_stray[position]) {
             r->strays[r->strays_count++ % STRAYS_MAX] = reply->order;
         }
@@ -253,6 +261,10 @@ static void add(struct run *r, const void *data, size_t size)
     CHECK(command_decode(&c, data, size) == 0);
     check_hold_guard(r, &c);
     r->in_form_5[r->batch.count - 1] = r->format >= 5 && command_format(&c) == 5;
+    const struct command_line *lines = NULL;
+    uint32_t lines_count = c.kind == COMMAND_ORDER_RECALL ? c.order_recall.order.lines_count
+                                                          : command_lines(&c, &lines);
+    r->has_long_cart[r->batch.count - 1] = lines_count > OFFERED_LINES_MAX;
     r->is_stray[r->batch.count - 1] =
         (c.kind == COMMAND_PAYMENT_APPLY || c.kind == COMMAND_PAYMENT_REPORT) &&
         !str_equal(c.scope, STR_LITERAL("pay"));
@@ -373,6 +385,9 @@ static void initialize(struct run *r, uint32_t format, bool is_cramped)
     l->idempotency_max = pick_limit(g, is_cramped, 96);
     l->leases_max = 2;
     l->events_max = pick_limit(g, is_cramped, 96);
+    l->skus_max += g->population.shelf;
+    l->idempotency_max += g->population.shelf;
+    l->events_max += 2 * g->population.shelf;
     l->expiries_per_batch_max = 4 - generator_below(g, 4);
     l->idempotency_retention_ms = (uint64_t)generator_number(g, 0, 1000, DURATION_MS_MAX);
     submit(r, &c);
@@ -444,6 +459,17 @@ static void stock_a_sale(struct run *r, unsigned traits)
     for (int i = 0; i < 2; i++) {
         submit_generated(r, COMMAND_ORDER_PLACE);
     }
+}
+
+static void stock_a_catalogue(struct run *r)
+{
+    struct command commands[2];
+    for (uint32_t i = 0; i < r->generator.population.shelf; i++) {
+        submit_all(r, commands, generator_stock_shelf(current_generator(r), i, commands));
+    }
+    generator_create_catalogue(current_generator(r), commands);
+    submit(r, commands);
+    end_batch(r);
 }
 
 static void run_script(struct run *r, uint32_t format)
@@ -526,9 +552,17 @@ static void run_compact_script(struct run *r, uint32_t format)
     g->population = (traits & TRAIT_HOSTILE) != 0 ? population : ordinary_population;
     g->population.lenient = (traits & TRAIT_STRICT) == 0;
     g->population.contested = (traits & TRAIT_CONTESTED) != 0;
+    if ((traits & TRAIT_CATALOGUE) != 0 && format_has_rule(format, RULE_CATALOGUE_SALES)) {
+        g->population.catalogue = "shop";
+        g->population.shelf =
+            (traits & TRAIT_HOSTILE) != 0 ? ORDER_LINES_MAX : OFFERED_LINES_MAX + 2;
+    }
     initialize(r, format, (traits & TRAIT_CRAMPED) != 0);
     if ((traits & TRAIT_NO_DATABASE) != 0) {
         submit(r, &(struct command){.kind = COMMAND_DATABASE_SET, .database_set.none = true});
+    }
+    if (g->population.catalogue != NULL) {
+        stock_a_catalogue(r);
     }
     stock_a_sale(r, traits);
     while (!fuzz_done(&r->in) && r->batches < BATCHES_MAX) {
@@ -612,8 +646,30 @@ static void cover_format(uint32_t format)
     }
 }
 
+/* Runs compact scripts that place and pay carts, until this kind has succeeded with a long one. */
+static void cover_long_carts(uint8_t kind)
+{
+    const uint8_t round[] = {COMMAND_ORDER_PLACE, kind,     COMMAND_PAYMENT_APPLY, kind,
+                             COMMAND_PERSIST_ACK, STEP_WAIT};
+    uint8_t script[3 + 2 * 60] = {COMPACT, TRAIT_CATALOGUE | TRAIT_HOSTILE};
+    for (uint32_t i = 0; 3 + 2 * i < sizeof script; i++) {
+        script[3 + 2 * i] = round[i % sizeof round];
+        script[4 + 2 * i] = (uint8_t)i;
+    }
+    while ((succeeded_with_long_cart >> kind & 1) == 0) {
+        if (script[2]++ == UINT8_MAX) {
+            fprintf(stderr, "no generated command of kind %u succeeds with a long cart\n", kind);
+            CHECK_UNREACHABLE();
+        }
+        fuzz_one(script, sizeof script);
+    }
+}
+
 void fuzz_seeds(void)
 {
+    for (size_t i = 0; i < ARRAY_COUNT(kinds_with_lines); i++) {
+        cover_long_carts(kinds_with_lines[i]);
+    }
     for (uint32_t format = FORMAT_OLDEST; format <= FORMAT_NEWEST; format++) {
         cover_format(format);
         compact_write_seeds(format);

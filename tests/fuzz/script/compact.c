@@ -57,6 +57,11 @@ static const uint8_t greedy[] = {
     STEP_GREEDY, STEP_GREEDY, STEP_GREEDY, STEP_GREEDY, STEP_GREEDY, STEP_GREEDY, STEP_GREEDY, STEP_GREEDY, STEP_GREEDY,
     STEP_GREEDY, STEP_GREEDY, COMMAND_PERSIST_ACK,
 };
+static const uint8_t carts[] = {
+    COMMAND_ORDER_PLACE, STEP_AGAIN, COMMAND_ORDER_REPLACE, COMMAND_PAYMENT_REPORT, COMMAND_ORDER_REFUND, COMMAND_ORDER_EXCHANGE,
+    COMMAND_ORDER_PLACE, COMMAND_ORDER_CANCEL, COMMAND_PAYMENT_APPLY, COMMAND_PAYMENT_REFUNDED, COMMAND_PERSIST_ACK, STEP_WAIT,
+    COMMAND_ORDER_REFUND, COMMAND_SALE_PUT, STEP_MIX,
+};
 /* clang-format on */
 
 #define ROUND(steps) .round = (steps), .round_size = ARRAY_COUNT(steps)
@@ -85,6 +90,15 @@ static const struct theme {
      ROUND(rehearsal),
      .traits = TRAIT_REHEARSAL,
      .since_format = GREEDY_FORMAT},
+    {.name = "carts", ROUND(carts), .traits = TRAIT_CATALOGUE, .since_format = 8},
+    {.name = "long-carts",
+     ROUND(carts),
+     .traits = TRAIT_CATALOGUE | TRAIT_HOSTILE,
+     .since_format = 8},
+    {.name = "shared-stock",
+     ROUND(waiting),
+     .traits = TRAIT_CATALOGUE | TRAIT_CONTESTED | TRAIT_LINE,
+     .since_format = 8},
 };
 
 void compact_write_seeds(unsigned format)

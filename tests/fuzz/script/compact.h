@@ -19,7 +19,8 @@ enum compact_trait {
     TRAIT_CRAMPED = 16, /* some limits are even smaller */
     TRAIT_LINE =
         32, /* the first sale has a waiting line, with holds and kits if the format has them */
-    TRAIT_REHEARSAL = 64, /* the first sale is a rehearsal */
+    TRAIT_REHEARSAL = 64,  /* the first sale is a rehearsal */
+    TRAIT_CATALOGUE = 128, /* most orders are carts, if the format has catalogues */
 };
 
 /* The numbers below STEP_STORY are those of enum command_kind. Every number without a meaning is STEP_MIX. */

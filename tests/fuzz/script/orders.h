@@ -12,7 +12,7 @@ struct script_orders {
     struct script_order {
         uint64_t id;
         char payment[KEY_SIZE_MAX + 1];
-        uint8_t recall[3328]; /* an encoded COMMAND_ORDER_RECALL */
+        uint8_t recall[6144]; /* an encoded COMMAND_ORDER_RECALL */
         size_t recall_size;
     } orders[SCRIPT_ORDERS];
     uint32_t count;
