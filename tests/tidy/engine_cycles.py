@@ -6,7 +6,7 @@ Usage: engine_cycles.py ROOT ENGINE_A [OTHER_A ...]     Prints each finding; exi
 A module is x.c together with x.h. It depends on every module whose header it includes, and on every module whose
 symbols its object file imports, so a declaration in the wrong header does not hide a dependency.
 
-OTHER_A are the project's libraries that are linked with the engine. tests/unit/engine/symbols.py limits what the engine
+OTHER_A are the project's libraries that are linked with the engine. tests/tidy/engine_symbols.py limits what the engine
 itself imports; this check follows those imports through the other libraries, as the linker does.
 """
 import pathlib

@@ -47,3 +47,4 @@ test('javascript-finds', python, args: [files('test_javascript_source.py'), java
 # Static analysis of new C files and of those that parse input.
 test('c-lint', python, args: [files('../../tools/lint'), '--slice'], suite: 'lint', timeout: 1800, is_parallel: false)
 test('c-lint-finds', python, args: [files('test_lint.py')], suite: 'lint', timeout: 300)
+test('engine-symbols', find_program('engine_symbols.py'), args: [engine_lib], suite: 'tidy')

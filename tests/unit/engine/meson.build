@@ -48,4 +48,3 @@ test('engine-side-tables',
     include_directories: root_inc,
     dependencies: [base, proto, cmocka, libxxhash.partial_dependency(compile_args: true, includes: true)]),
   suite: 'unit', timeout: 60)
-test('engine-symbols', find_program('symbols.py'), args: [engine_lib], suite: 'tidy')

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What the engine's objects may import: nothing that could ask for time, chance, files or threads.
 
-Usage: symbols.py LIBENGINE_A      Prints each other symbol; exits 1 if there is one.
+Usage: engine_symbols.py LIBENGINE_A      Prints each other symbol; exits 1 if there is one.
 """
 import re
 import subprocess
