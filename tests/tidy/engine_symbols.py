@@ -19,7 +19,7 @@ ALLOWED = {
     # proto/ and base/: pure as well
     "command_can_be_applied", "command_about", "command_by", "command_decode", "command_number", "command_order",
     "command_owner", "command_reason", "command_user", "command_limits_get", "command_limits_raise", "batch_open", "batch_next",
-    "result_code", "result_is_try_again", "order_status_name", "payment_review_code",
+    "command_lines", "result_code", "result_is_try_again", "order_status_name", "payment_review_code",
     "crypto_hash_sha256", "crypto_hash_sha256_init", "crypto_hash_sha256_update", "crypto_hash_sha256_final",
     "str_utf8_prefix", "order_id_make", "order_id_index", "order_id_shard", "shard_of_user",
     "order_id_format", "audit_action_name", "person_of_credential", "person_of_subject",
