@@ -82,6 +82,9 @@ void audit_details_describe(const struct command *c, const struct reply *r, bool
         bool closes = c->order_describe.exchanges_closed;
         append_clause(memory, str_from(closes ? "exchanges closed" : "exchanges opened"));
     }
+    if (c->kind == COMMAND_PAYMENT_REPORT && c->payment.accept_late) {
+        append_clause(memory, STR_LITERAL("accept_late"));
+    }
     if (memory->reason_size == 0) {
         return;
     }

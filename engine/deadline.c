@@ -6,7 +6,7 @@
  *
  * A finished order, or a stored response that names a sale, is retained for
  * idempotency_retention_ms after its own end or the sale's closes_ms, whichever is later.
- * Closing a sale early does not shorten that.
+ * Closing a sale by hand does not shorten that, but an earlier closes_ms does (sales/retention.c).
  *
  * A finished order stays while PostgreSQL lacks an event of it. Events are acknowledged from the front of the ring
  * only, so the retirement of orders waits at the first that is held: the others are no better
@@ -23,6 +23,7 @@
 #include "engine/orders/order_settle.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
+#include "engine/sales/retention.h"
 #include "engine/sales/sale_retire.h"
 #include "engine/sales/stock_report.h"
 #include "engine/state/offers.h"
@@ -119,6 +120,9 @@ void deadlines_run(struct engine *e)
     event_trim(e, EVENTS_TRIM_MAX);
     for (uint32_t i = 0; i < max && end_one(e); i++) {
     }
+    if (retention_pass_is_running(e)) {
+        retention_pass_step(e);
+    }
     for (uint32_t i = 0; i < max && retire_one(e); i++) {
     }
     for (uint32_t i = 0; i < max && report_one(e); i++) {
@@ -140,6 +144,7 @@ int64_t engine_next_due_ms(const struct engine *e)
         due_heap_first_due(&e->sale_ends),
         due_heap_first_due(&e->stock_reports),
         event_trim_due(e) ? e->root->time_ms : INT64_MAX,
+        retention_pass_is_running(e) ? e->root->time_ms : INT64_MAX,
         rights_due(e),
         turns_next_ms(e),
         due_heap_first_due(&e->draws_due),

@@ -6,7 +6,7 @@ engine_sources = files(
   'sales/denial.c', 'sales/draw.c', 'sales/eligibility.c', 'sales/entry.c', 'sales/line.c', 'sales/line_check.c',
   'sales/parts.c', 'sales/rehearsal.c', 'sales/sale.c', 'sales/sale_command.c', 'sales/sale_history.c', 'sales/sale_page.c',
   'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/user.c',
-  'sales/leftover.c', 'sales/user_past.c',
+  'sales/leftover.c', 'sales/retention.c', 'sales/user_past.c',
   'turns/hold_guard.c', 'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
   'orders/cart.c',
   'orders/fingerprint.c', 'orders/idempotency.c', 'orders/order.c', 'orders/order_archive.c', 'orders/order_details.c',
@@ -19,6 +19,7 @@ engine_sources = files(
   'payments/payment_check.c', 'payments/payment_older.c', 'payments/payment_settle.c',
   'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c', 'cluster/order_evict.c',
+  'views/cheaper_sales.c',
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',
   'audit_details.c', 'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',
   'lease.c', 'precondition.c')

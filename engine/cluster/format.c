@@ -3,6 +3,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/payments/payment_part.h"
+#include "engine/sales/retention.h"
 #include "engine/turns/turns.h"
 #include "proto/format.h"
 
@@ -35,6 +36,9 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
     }
     if (format_has_rule(c->format_raise.format, RULE_TURNS_BY_PART)) {
         turns_change_rules(e);
+    }
+    if (brings_rule(e, c, RULE_RETENTION_FOLLOWS_CLOSING)) {
+        retention_request_pass(e);
     }
     e->root->format = c->format_raise.format;
     s->format_index = e->root->index;

@@ -57,6 +57,7 @@ static const unsigned exemptions[] = {
     [WAY_STAFF_ADD] = BY_STAFF | DENIAL,
     [WAY_STAFF_SWAP] = BY_STAFF | DENIAL | LIMITS | TRIES,
     [WAY_HAND_OVER] = BY_STAFF,
+    [WAY_LATE_PAYMENT_BY_STAFF] = BY_STAFF | AS_PLACED,
     /* The buyer has done everything right, and only the report is late. Before format 6, this applies to every late payment. */
     [WAY_PAYMENT_IN_TIME] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE,
     [WAY_LATE_PAYMENT_AS_ORDER] = AS_PLACED | AS_ORDER,

@@ -19,7 +19,8 @@ enum way {
     WAY_PAYMENT_IN_TIME,       /* for an expired order, but sent before its deadline */
     WAY_LATE_PAYMENT_AS_ORDER, /* its user could place the same order now */
     WAY_LATE_PAYMENT,
-    WAY_REPEATED_EXCHANGE, /* see gate_is_repeated */
+    WAY_LATE_PAYMENT_BY_STAFF, /* with accept_late */
+    WAY_REPEATED_EXCHANGE,     /* see gate_is_repeated */
     WAY_REPEATED_PAYMENT,
 };
 

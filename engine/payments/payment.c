@@ -16,6 +16,7 @@
  * currency, as long as it was not returned: somebody has corrected the report. The first one counts
  * as returned, and the payment is judged anew. So is one that came too late, when its report comes
  * again with another time at which it was sent; and, since format 5, one whose amount was wrong and is right now.
+ * Since format 8, the shop can also accept one that came too late. If that fails, nothing changes.
  *
  * Since format 6 a listed payment has a reason for review (enum payment_review) if it may have paid its order after all, because
  * the order, or the ID of the order's payment, is gone.
@@ -47,6 +48,7 @@ enum report_kind {
     REPORT_NEW,       /* neither the list nor the order knows the payment */
     REPORT_CORRECTED, /* it is listed as rejected, and is checked again */
     REPORT_RETIMED,   /* it is listed as late, and is checked again with another time */
+    REPORT_OVERRULED, /* it is listed as late, and the shop accepts it */
     REPORT_REPEATED,  /* it is listed just as it is reported */
     REPORT_APPLIED,   /* it is this order's payment already */
     REPORT_SPENT,     /* it has left the list to pay another order, or one that has left memory */
@@ -82,9 +84,14 @@ static enum report_kind classify(const struct engine *e, const struct intent *in
         return is_same_report(e, first, &in->command) ? REPORT_REPEATED : REPORT_CONFLICT;
     }
     if (first->result == RESULT_OK) {
-        return REPORT_RETIMED;
+        return payment_is_retimed(first, &in->command) ? REPORT_RETIMED : REPORT_OVERRULED;
     }
     return is_applied ? REPORT_APPLIED : REPORT_CORRECTED;
+}
+
+static bool is_listed_as_late(const struct report *report)
+{
+    return report->kind == REPORT_RETIMED || report->kind == REPORT_OVERRULED;
 }
 
 /* A basket that costs nothing, or a charge of which nothing was taken yet: platforms report that, too. */
@@ -112,6 +119,16 @@ static bool is_ignored(const struct command *c, struct payment_outcome outcome)
 static bool must_be_returned(const struct command *c, struct payment_outcome outcome)
 {
     return !outcome.accepted && !is_ignored(c, outcome);
+}
+
+static struct payment_outcome check_report(struct engine *e, const struct command *c,
+                                           const struct report *report)
+{
+    if (report->kind == REPORT_OVERRULED &&
+        (report->refunded > 0 || order_at(e, report->order)->status != ORDER_REFUND_DUE)) {
+        return (struct payment_outcome){.late = LATE_BEING_REFUNDED};
+    }
+    return payment_check(e, report->order, c, report->refunded, is_listed_as_late(report));
 }
 
 /* The money came and must be reported, so the caller retries a refusal. */
@@ -210,12 +227,15 @@ static enum result check_and_apply(struct engine *e, const struct intent *in,
                                    const struct report *report, struct reply *r)
 {
     const struct command *c = &in->command;
-    const struct payment_outcome outcome =
-        payment_check(e, report->order, c, report->refunded, report->kind == REPORT_RETIMED);
+    const struct payment_outcome outcome = check_report(e, c, report);
     if (outcome.result == RESULT_ARCHIVED) {
         r->order = c->payment.order;
         r->detail = ARCHIVED_USER;
         return RESULT_ARCHIVED;
+    }
+    if (report->kind == REPORT_OVERRULED && !outcome.accepted) {
+        r->detail = outcome.late;
+        return pay_reply(e, report->order, RESULT_OK, r);
     }
     enum result refusal = check_room(e, c, report, outcome, r);
     if (refusal != RESULT_OK) {
@@ -226,6 +246,9 @@ static enum result check_and_apply(struct engine *e, const struct intent *in,
     apply(e, in, report, outcome, r);
     if (outcome.result == RESULT_AMOUNT_MISMATCH && c->payment.is_outdated) {
         r->detail = MISMATCH_OUTDATED;
+    } else if (outcome.late != LATE_REASON_UNKNOWN &&
+               rule_in_force(e, RULE_SHOP_ACCEPTS_LATE_PAYMENT)) {
+        r->detail = outcome.late;
     }
     return pay_reply(e, report->order, outcome.result, r);
 }
@@ -253,7 +276,7 @@ static bool needs_recall(const struct engine *e, uint64_t id, const struct repor
         return false;
     }
     enum result refusal =
-        report->kind == REPORT_RETIMED ? refuse_late_order(e, id, r) : refuse_order(e, id, r);
+        is_listed_as_late(report) ? refuse_late_order(e, id, r) : refuse_order(e, id, r);
     return refusal == RESULT_ARCHIVED;
 }
 
@@ -278,6 +301,7 @@ static enum result pay(struct engine *e, const struct intent *in, uint32_t liste
         return slot != 0 ? check_and_apply(e, in, &report, r)
                          : refuse_unknown(e, in, listed, report.refunded, r);
     case REPORT_RETIMED:
+    case REPORT_OVERRULED:
         return slot != 0 ? check_and_apply(e, in, &report, r) : refuse_not_found(r, SUBJECT_ORDER);
     case REPORT_REPEATED:
         return slot != 0

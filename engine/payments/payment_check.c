@@ -33,8 +33,7 @@ static int64_t sent_ms(const struct engine *e, uint32_t slot, const struct comma
     return can_be ? paid : now;
 }
 
-enum result payment_check_units(struct engine *e, uint32_t slot, bool sent_in_time,
-                                bool is_repeated)
+enum result payment_check_units(struct engine *e, uint32_t slot, enum way way)
 {
     const struct order *o = order_at(e, slot);
     const struct member *m = member_at(e, o->member);
@@ -52,9 +51,9 @@ enum result payment_check_units(struct engine *e, uint32_t slot, bool sent_in_ti
         could_order =
             could_order && offer != NULL && q.line[i].quantity <= offer->units_per_order_max;
     }
-    if (is_repeated) {
-        q.way = WAY_REPEATED_PAYMENT;
-    } else if (sent_in_time || !rule_in_force(e, RULE_LATE_PAYMENT_HAS_LIMITS)) {
+    if (way != WAY_LATE_PAYMENT) {
+        q.way = way;
+    } else if (!rule_in_force(e, RULE_LATE_PAYMENT_HAS_LIMITS)) {
         q.way = WAY_PAYMENT_IN_TIME;
     } else {
         q.way = could_order ? WAY_LATE_PAYMENT_AS_ORDER : WAY_LATE_PAYMENT;
@@ -65,23 +64,58 @@ enum result payment_check_units(struct engine *e, uint32_t slot, bool sent_in_ti
     return result;
 }
 
-static struct payment_outcome check_late(struct engine *e, uint32_t slot, const struct command *c)
+static struct payment_outcome check_way(struct engine *e, uint32_t slot, enum way way)
+{
+    enum result units = payment_check_units(e, slot, way);
+    if (units == RESULT_OK || units == RESULT_ARCHIVED) {
+        return (struct payment_outcome){.result = units, .accepted = units == RESULT_OK};
+    }
+    return (struct payment_outcome){.late =
+                                        units == RESULT_SOLD_OUT ? LATE_SOLD_OUT : LATE_USER_LIMIT};
+}
+
+/* The way of staff is also tried without accept_late, to tell the shop whether that would help. */
+static struct payment_outcome check_sent_late(struct engine *e, uint32_t slot, bool shop_accepts)
+{
+    if (!shop_accepts && sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_REFUND) {
+        return (struct payment_outcome){.late = LATE_SALE_REFUNDS};
+    }
+    struct payment_outcome outcome = check_way(e, slot, WAY_LATE_PAYMENT);
+    if (outcome.late != LATE_SOLD_OUT || !rule_in_force(e, RULE_SHOP_ACCEPTS_LATE_PAYMENT)) {
+        return outcome;
+    }
+    outcome = check_way(e, slot, WAY_LATE_PAYMENT_BY_STAFF);
+    if (outcome.accepted && !shop_accepts) {
+        return (struct payment_outcome){.late = LATE_NEXT_SALE};
+    }
+    return outcome;
+}
+
+static struct payment_outcome check_late(struct engine *e, uint32_t slot, const struct command *c,
+                                         int64_t refunded)
 {
     bool sent_in_time = sent_ms(e, slot, c) < order_at(e, slot)->pay_by_ms;
-    bool is_repeated = gate_is_repeated(e, c->payment.event);
-    bool accepts = sent_in_time || is_repeated ||
-                   sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
-    enum result units =
-        accepts ? payment_check_units(e, slot, sent_in_time, is_repeated) : RESULT_SOLD_OUT;
-    if (units == RESULT_ARCHIVED) {
-        return (struct payment_outcome){.result = RESULT_ARCHIVED};
+    struct payment_outcome outcome;
+    if (gate_is_repeated(e, c->payment.event)) {
+        outcome = check_way(e, slot, WAY_REPEATED_PAYMENT);
+    } else if (sent_in_time) {
+        outcome = check_way(e, slot, WAY_PAYMENT_IN_TIME);
+    } else {
+        outcome = check_sent_late(e, slot, c->payment.accept_late && refunded == 0);
     }
-    bool accepted = units == RESULT_OK;
+    if (outcome.result == RESULT_ARCHIVED) {
+        return outcome;
+    }
+    bool accepted = outcome.accepted;
     if (!accepted && c->payment.amount == 0 && order_at(e, slot)->status == ORDER_EXPIRED &&
         sale_is_catalogue(e, order_sale(e, slot))) {
         return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE}; /* no refund is due */
     }
-    return (struct payment_outcome){.accepted = accepted, .forgiven = sent_in_time || accepted};
+    if (!accepted && refunded > 0) {
+        outcome.late = LATE_BEING_REFUNDED;
+    }
+    outcome.forgiven = sent_in_time || accepted;
+    return outcome;
 }
 
 struct payment_outcome payment_check(struct engine *e, uint32_t slot, const struct command *c,
@@ -101,5 +135,5 @@ struct payment_outcome payment_check(struct engine *e, uint32_t slot, const stru
     if (pending) {
         return (struct payment_outcome){.in_time = true, .accepted = true};
     }
-    return check_late(e, slot, c);
+    return check_late(e, slot, c, refunded);
 }

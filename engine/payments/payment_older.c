@@ -23,7 +23,7 @@ static struct payment_outcome check_order(struct engine *e, uint32_t slot, const
         return (struct payment_outcome){.in_time = true, .accepted = true};
     }
     bool accepted = sale_at(e, e->about.sale)->late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE &&
-                    payment_check_units(e, slot, false, false) == RESULT_OK;
+                    payment_check_units(e, slot, WAY_LATE_PAYMENT) == RESULT_OK;
     return (struct payment_outcome){.accepted = accepted};
 }
 

@@ -4,6 +4,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/fingerprint.h"
+#include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_extras.h"
@@ -207,10 +208,17 @@ uint8_t payment_flags(const struct engine *e, const struct intent *in)
     return slot != 0 && returnable_at(e, slot)->returned != 0 ? REPLY_RETURNED : 0;
 }
 
-/* What came too late was in time, perhaps: now the report says when it was sent. */
-static bool is_timed_anew(const struct returnable *p, const struct command *c)
+bool payment_is_retimed(const struct returnable *p, const struct command *c)
 {
     return p->result == RESULT_OK && c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid_ms;
+}
+
+/* The shop accepts what came too late, or had done so before a restore. */
+static bool is_overruled(const struct engine *e, const struct returnable *p,
+                         const struct command *c)
+{
+    return p->result == RESULT_OK && rule_in_force(e, RULE_SHOP_ACCEPTS_LATE_PAYMENT) &&
+           (c->payment.accept_late || gate_is_repeated(e, c->payment.event));
 }
 
 bool is_same_report(const struct engine *e, const struct returnable *p, const struct command *c)
@@ -244,6 +252,7 @@ bool payment_is_corrected(const struct engine *e, const struct intent *in)
         command_reports_payment(&in->command) && is_listed(e) ? returnable_find(e, in->key) : 0;
     const struct returnable *p = returnable_at(e, slot);
     return slot != 0 && (is_same_report(e, p, &in->command)
-                             ? is_timed_anew(p, &in->command) || fits_now(e, p, &in->command)
+                             ? payment_is_retimed(p, &in->command) ||
+                                   is_overruled(e, p, &in->command) || fits_now(e, p, &in->command)
                              : p->result != RESULT_OK); /* else its order waits for the refund */
 }

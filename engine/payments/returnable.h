@@ -96,5 +96,7 @@ void returnable_add(struct engine *e, const struct intent *in, uint8_t why, int6
 /* The payment is reported anew: the first report is over, and what went back of it counts for the new one.
  * paid: the order that it pays now, or 0. */
 void returnable_correct(struct engine *e, uint32_t slot, uint64_t paid);
+/* What came too late was in time, perhaps: now the report says when it was sent. */
+bool payment_is_retimed(const struct returnable *p, const struct command *c);
 
 #endif

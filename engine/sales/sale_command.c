@@ -7,12 +7,15 @@
  * After its retention a sale cannot reopen, because the engine has forgotten who ordered how
  * much. One that an operator closed reopens only on request, so that a program that resends its
  * definition does not undo the closing. A draft is a flag and not a phase, because programs
- * switch on the existing phases. */
+ * switch on the existing phases.
+ *
+ * Since format 8, a closed sale can be tightened at any time, and stays closed. */
 #include "engine/sales/sale_command.h"
 
 #include "engine/sales/draw.h"
 #include "engine/sales/leftover.h"
 #include "engine/sales/parts.h"
+#include "engine/sales/retention.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/sale_history.h"
 #include "engine/sales/sale_retire.h"
@@ -91,7 +94,6 @@ static void define(struct sale_terms *t, const struct command_sale *d,
                    const uint32_t skus[static SALE_OFFERS_MAX])
 {
     struct sale *s = &t->sale;
-    s->closed = 0; /* else it would have been refused */
     s->offers_count = d->offers_count;
     memset(s->currency, 0, sizeof s->currency);
     memcpy(s->currency, d->currency, CURRENCY_SIZE);
@@ -191,6 +193,53 @@ static void sale_reply(const struct engine *e, const struct sale *s, struct repl
     r->opens_ms = s->opens_ms;
 }
 
+/* Whether something changes, and all that does is that late payments, exchanges or the sale end sooner. The eligibility window
+ * must be able to follow, because it cannot outlast the sale. */
+static bool only_tightens(const struct sale_terms *old, const struct sale_terms *next)
+{
+    struct sale_terms allowed = *old;
+    if (next->sale.late_payment == LATE_PAYMENT_REFUND) {
+        allowed.sale.late_payment = LATE_PAYMENT_REFUND;
+    }
+    if (next->settings.buyer_exchange_until < old->settings.buyer_exchange_until) {
+        allowed.settings.buyer_exchange_until = next->settings.buyer_exchange_until;
+    }
+    /* A catalogue's command can lack the opening time, so the decoder has not compared the two. */
+    if (next->sale.closes_ms < old->sale.closes_ms && next->sale.closes_ms > old->sale.opens_ms) {
+        allowed.sale.closes_ms = next->sale.closes_ms;
+    }
+    if (next->sale.eligibility_closes_ms < old->sale.eligibility_closes_ms) {
+        allowed.sale.eligibility_closes_ms = next->sale.eligibility_closes_ms;
+    }
+    return memcmp(&allowed, next, sizeof *next) == 0 && memcmp(old, next, sizeof *next) != 0;
+}
+
+/* A definition must leave the sale unclosed, or tighten a closed one. This decides next->sale.closed. */
+static bool check_closing(const struct engine *e, uint32_t slot, const struct command_sale *d,
+                          const struct sale_terms *old, struct sale_terms *next)
+{
+    bool is_closed = slot != 0 && sale_phase_at(&old->sale, e->root->time_ms) == SALE_CLOSED;
+    if (d->closes_ms > e->root->time_ms && (!is_closed || may_go_on(e, sale_at(e, slot), d))) {
+        next->sale.closed = 0;
+        return true;
+    }
+    return is_closed && !d->reopen && rule_in_force(e, RULE_CLOSED_SALE_CAN_TIGHTEN) &&
+           only_tightens(old, next);
+}
+
+static void reschedule(struct engine *e, uint32_t slot, const struct sale *old)
+{
+    const struct sale *s = sale_at(e, slot);
+    if (sale_phase_at(s, e->root->time_ms) == SALE_CLOSED && !sale_can_reopen(e, s)) {
+        return; /* its retirement has begun */
+    }
+    sale_schedule_retirement(e, slot);
+    if (s->closes_ms < old->closes_ms && !sale_is_catalogue(e, slot) &&
+        rule_in_force(e, RULE_RETENTION_FOLLOWS_CLOSING)) {
+        retention_request_pass(e);
+    }
+}
+
 enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
 {
     const struct command_sale *d = &c->sale_put;
@@ -213,9 +262,15 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
     if (slot != 0 && d->catalogue != sale_is_catalogue(e, slot)) {
         return refuse_invalid(r, INVALID_KIND_IS_FIXED, 0);
     }
-    bool closed = slot != 0 && sale_phase_at(sale_at(e, slot), e->root->time_ms) == SALE_CLOSED &&
-                  !may_go_on(e, sale_at(e, slot), d);
-    if (closed || d->closes_ms <= e->root->time_ms) {
+    struct sale_terms old, next;
+    sale_terms_read(e, slot, &old); /* record 0 is empty: a new sale */
+    next = old;
+    define(&next, d, skus);
+    if (d->catalogue && d->opens_ms == 0) {
+        bool has_opened = slot != 0 && old.sale.opens_ms <= e->root->time_ms;
+        next.sale.opens_ms = has_opened ? old.sale.opens_ms : e->root->time_ms;
+    }
+    if (!check_closing(e, slot, d, &old, &next)) {
         r->sale_phase = SALE_CLOSED;
         return RESULT_SALE_CLOSED;
     }
@@ -225,14 +280,6 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
     }
     if (slot == 0 && slab_full(e, TABLE_SALE)) {
         return refuse_capacity(r, LIMIT_SALES);
-    }
-    struct sale_terms old, next;
-    sale_terms_read(e, slot, &old); /* record 0 is empty: a new sale */
-    next = old;
-    define(&next, d, skus);
-    if (d->catalogue && d->opens_ms == 0) {
-        bool has_opened = slot != 0 && old.sale.opens_ms <= e->root->time_ms;
-        next.sale.opens_ms = has_opened ? old.sale.opens_ms : e->root->time_ms;
     }
     bool changed = memcmp(&old, &next, sizeof next) != 0;
     if (old.more.rehearsal != next.more.rehearsal &&
@@ -262,7 +309,7 @@ enum result sale_put(struct engine *e, const struct command *c, struct reply *r)
     }
     write_terms(e, slot, &old, &next);
     if (changed) {
-        sale_schedule_retirement(e, slot);
+        reschedule(e, slot, &old.sale);
         sale_note_change(e, slot, &old, c, d->by);
     }
     sale_reply(e, sale_at(e, slot), r);

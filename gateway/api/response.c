@@ -411,6 +411,11 @@ static const char *request_detail(const struct exchange *x, const struct reply *
         return "The resource already exists. To replace it, send If-Match with the ETag that GET "
                "returns.";
     }
+    if (r->result == RESULT_SOLD_OUT && x->caller.role == ROLE_USER &&
+        command_kind_of(x->command.bytes, x->command.size) == COMMAND_ORDER_EXCHANGE) {
+        return "These units are sold out, or kept for another sale, a draw or a waiting line. The "
+               "order is unchanged. Contact the shop, which may be able to make the exchange.";
+    }
     struct command c;
     bool names_sku = r->result == RESULT_NOT_FOUND && r->detail == SUBJECT_SKU;
     bool changes_closed_sale = r->result == RESULT_SALE_CLOSED && x->caller.role != ROLE_USER;

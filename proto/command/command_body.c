@@ -272,6 +272,23 @@ static void code_order_refund(struct codec *c, struct command *p)
     code_rule(c, has_lines || p->order_refund.amount == 0 || !p->order_refund.restock);
 }
 
+/* The mark precedes the extras, whose count never has this value. */
+#define ACCEPT_LATE_MARK UINT8_MAX
+_Static_assert(EXTRAS_MAX < ACCEPT_LATE_MARK, "a count of extras is not taken for the mark");
+
+static void code_accept_late(struct codec *c, bool *accept_late)
+{
+    uint8_t mark = ACCEPT_LATE_MARK;
+    if (c->reading) {
+        struct codec ahead = *c;
+        code_bytes(&ahead, &mark, sizeof mark);
+        *accept_late = mark == ACCEPT_LATE_MARK;
+    }
+    if (*accept_late) {
+        code_bytes(c, &mark, sizeof mark);
+    }
+}
+
 static void code_payment(struct codec *c, struct command *p)
 {
     bool reported = p->kind == COMMAND_PAYMENT_REPORT;
@@ -283,7 +300,9 @@ static void code_payment(struct codec *c, struct command *p)
         code_time(c, &p->payment.paid_ms);
         code_key_or_none(c, &p->payment.event);
         code_prose(c, &p->payment.unreadable, KEY_SIZE_MAX);
+        code_accept_late(c, &p->payment.accept_late);
     } else if (c->reading) {
+        p->payment.accept_late = false;
         p->payment.paid_ms = 0;
         p->payment.event = p->payment.unreadable = no_text;
     }

@@ -239,7 +239,8 @@ STATE = (
             cause="The sale has reached its closing time, or an administrator has closed it. If `field` is `/closes_at`, "
                   "your change would end the sale immediately.",
             solution="The buyer can do nothing. An administrator can [reopen the sale](routes.md#reopen-a-closed-sale), by "
-                     "default for one day after its closing time. After that, choose a new ID for the next sale."),
+                     "default for one day after its closing time. After that, choose a new ID for the next sale. "
+                     "A sale that stays closed can only be [tightened](payment-rules.md#tighten-a-closed-sale)."),
     Problem("SALE_PAUSED", 409, "The sale is paused",
             Says("", "Try again later, with a new Idempotency-Key.", "holdfastctl sale resume SALE"), result=7,
             cause="An administrator has paused the sale.",
@@ -400,7 +401,9 @@ STATE = (
                                 "users do not get it if the sale hides its figures"),
                     LINE, *UNPAID), result=14,
             cause="An order line asks for more units than are available, or the available units are due to people in the "
-                  "waiting line. For a user's exchange, that includes the entries of other sales. Nothing was reserved.\n\n"
+                  "waiting line. For a user's exchange, that includes the entries of other sales and "
+                  "[the next sale's stock](payment-rules.md#the-next-sales-stock), which staff can still give out. "
+                  "Nothing was reserved.\n\n"
                   "In [data format 5](compatibility.md#limitations-of-format-5), a sale with `line_hold_ms` also "
                   'refuses an entry, or an order with `"if_sold_out": "line"`, for more than the available and unpaid units '
                   "together, unless there are none. This refusal is not stored under the idempotency key.",

@@ -150,7 +150,9 @@ static void check_late_payment(struct fairness *f, const struct holding *after)
         taken.count = 0;
         taken_add(f->engine, &taken, after, 1);
         limits_check_order(f, NULL, after);
-        leftovers_check_taken(f, after, &taken);
+        if (!f->command.payment.accept_late) {
+            leftovers_check_taken(f, after, &taken);
+        }
     } else if (after->status == ORDER_REFUND_DUE && f->before.id == after->id &&
                f->before.status == ORDER_EXPIRED) {
         refusals_check_late_payment(f);

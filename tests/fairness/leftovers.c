@@ -9,7 +9,7 @@
 struct sale_record {
     struct name id;
     bool closed;
-    int64_t opens_ms;
+    int64_t opens_ms, closes_ms;
     uint64_t version;
     struct leftover {
         bool is_offered;
@@ -83,6 +83,8 @@ void leftovers_begin(struct fairness *f)
         CHECK(engine_get_sale(f->engine, name_str(&s->id), &v));
         bool has_run = !s->closed && now_ms >= s->opens_ms; /* since the last look */
         bool has_changed = v.version != s->version;
+        bool is_backdated = v.closes_ms < s->closes_ms && s->closes_ms <= now_ms;
+        s->closes_ms = v.closes_ms;
         s->closed = v.phase == SALE_CLOSED;
         s->opens_ms = v.opens_ms;
         s->version = v.version;
@@ -91,6 +93,9 @@ void leftovers_begin(struct fairness *f)
             if (!l->has_stopped || (has_run && l->is_offered)) {
                 l->least = f->pools[i].free_before;
                 l->has_addition = false;
+            }
+            if (is_backdated) { /* the stock at that time is not known */
+                l->least = INT32_MIN;
             }
             if (has_changed &&
                 l->is_offered != sale_has_pool(f->engine, &v, name_str(&f->pools[i].id))) {

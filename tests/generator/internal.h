@@ -142,6 +142,11 @@ void make_platform_refund(struct generator *g, struct command *c);
 /* Makes the command pay exactly this order. */
 void pay_order(struct generator *g, const struct order_view *o, struct command *c);
 
+/* closed_sales.c */
+/* The change mostly tightens the sale. False: no sale is closed. */
+bool change_closed_sale(struct generator *g, struct command_sale *d);
+void accept_late_payment(struct generator *g, struct command *c);
+
 /* cluster.c */
 void make_init(struct generator *g, struct command *c);
 void make_format_raise(struct generator *g, struct command *c);

@@ -84,6 +84,9 @@ static void make_report(struct generator *g, const struct order_view *o, struct 
     } else if (one_in(g, 8)) {
         c->key = some_payment(g); /* a correction */
     }
+    if (uses(g, 8, 6)) {
+        accept_late_payment(g, c);
+    }
 }
 
 static bool has_changed_extras(const struct order_view *o)

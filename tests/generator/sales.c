@@ -143,6 +143,9 @@ static void make_lenient(struct generator *g, struct command_sale *d)
 void make_sale(struct generator *g, struct command *c)
 {
     struct command_sale *d = &c->sale_put;
+    if (uses(g, 8, 4) && change_closed_sale(g, d)) {
+        return;
+    }
     struct order_view unpaid;
     bool has_orders = is_hostile(g) && find_order(g, UNPAID, false, NULL, &unpaid);
     d->id = has_orders ? unpaid.sale : some_of(g, g->population.sales);

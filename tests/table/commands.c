@@ -448,6 +448,7 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         c->payment.paid_ms = word_option_number(s, "sent", 0);
         c->payment.has_extras = read_extras(s, &c->payment.extras);
         c->payment.order_version = (uint64_t)word_option_number(s, "since", 0);
+        c->payment.accept_late = word_option_number(s, "accept", 0) != 0;
         c->payment.event = text_option(s, "event");
         c->payment.unreadable = text_option(s, "unreadable");
         c->payment.order = (uint64_t)word_number(s, word_at(s, 1));

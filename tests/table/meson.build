@@ -5,6 +5,7 @@ scenario = executable('scenario', 'scenario.c', 'expect.c', link_with: scenario_
 foreach name : ['stock', 'sale', 'eligibility', 'invitation', 'order', 'precedence', 'settle', 'refund', 'waiting', 'replace', 'extend', 'reference', 'free', 'late_payment',
                 'expiry', 'idempotency', 'retention', 'lease', 'denial', 'backlog', 'kept_events', 'capacity',
                 'format', 'payment', 'payment_refund', 'payment_part', 'payment_regain', 'payment_review', 'recall', 'recall_changed_row', 'sale_changes', 'lapse', 'rehearsal', 'stock_changes', 'stock_count', 'stock_missing', 'stock_events', 'database', 'line', 'claims', 'precondition', 'limits',
+                'accept_late', 'retention_closing', 'tighten',
                 'extras', 'extras_checkout', 'payment_pending', 'exchange', 'exchange_recall', 'recall_room', 'dispute', 'parts', 'line_hold',
                 'line_progress', 'line_kits', 'exchange_value', 'refund_amounts', 'restock', 'restock_limit', 'exchange_closed',
                 'exchange_money', 'gifts', 'leftover', 'limits_archived', 'line_greed', 'line_pause', 'closed_sales']

@@ -306,6 +306,9 @@ PAYMENTS = {
         To confirm a [cart](routes.md#carts) without prices, send its `order_id` as `payment_id`, an `amount` of 0 and its
         `currency`. If the cart has expired and cannot get its units back, the response is `ORDER_NOT_PAYABLE`, and no payment
         to refund is recorded.
+
+        With `accept_late`, you can [accept a late payment](payment-rules.md#accept-a-late-payment) that the sale refuses, also
+        by repeating a request that made the order `refund_due`.
         """,
         problems="IDEMPOTENCY_KEY_REUSED (`payment_id` was reported with other values), ARCHIVE_AWAY, BACKLOG_FULL (only late "
                  "or rejected payments), CAPACITY (`payments_to_return`), NOT_FOUND (order), ORDER_NOT_PAYABLE (status), "
@@ -404,6 +407,8 @@ SALES = {
 
         You can change prices and remove offers while a sale has orders. Existing orders keep their units, prices, currency and
         deadline. A late payment for a SKU that is no longer offered gets no oversell allowance.
+
+        From data format 8 on, you can [tighten a closed sale](payment-rules.md#tighten-a-closed-sale) without reopening it.
         """,
         problems=SALE_CHANGE_PROBLEMS,
         example=r"""

@@ -575,6 +575,8 @@ SCHEMAS: dict[str, Schema] = {
         "extras": EXTRAS,
         "order_version": ORDER_VERSION,
         "paid_at": field(TIME, "when the money was sent"),
+        "accept_late": field(FLAG, "accept a late payment even if the sale refunds late payments, or the units are the next "
+                                   "sale's stock; needs data format 8"),
     }),
     "OrderPaid": record({
         "order_id!": "OrderId",

@@ -13,6 +13,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
+#include "proto/problem/late_refusal.h"
 
 #define PAYMENT_ID_SIZE_MAX 255
 
@@ -35,6 +36,12 @@ static struct payment_state state_of_refused(const struct command *c, const stru
     if (reply_review(r) != REVIEW_NONE) {
         return (struct payment_state){"to_return", payment_review_advice(reply_review(r))};
     }
+    if (r->result == RESULT_OK && late_refusal_can_be_overruled(r)) {
+        return (struct payment_state){
+            "to_return",
+            "To accept it, repeat this request with `accept_late`. Otherwise refund it at your "
+            "payment platform, and then call POST /v1/payments/{payment}/returned."};
+    }
     return (struct payment_state){
         "to_return", "The payment is on the list of payments to refund. Refund it at your payment "
                      "platform, and then call POST /v1/payments/{payment}/returned."};
@@ -45,8 +52,7 @@ static const char *cause_of(const struct reply *r)
     bool cart_stays_expired =
         r->result == RESULT_ORDER_NOT_PAYABLE && r->order_status == ORDER_EXPIRED;
     if (r->result == RESULT_OK || cart_stays_expired) {
-        return "The payment arrived after the deadline, and the sale's stock, waiting line, "
-               "limits or `late_payment` setting prevent accepting it.";
+        return late_refusal_text(r);
     }
     switch ((int)r->result) {
     case RESULT_NOT_FOUND:
@@ -155,6 +161,7 @@ void orders_pay(struct exchange *x)
                   &c.payment.amount);
     json_read_currency(&f, "currency", c.payment.currency);
     json_read_time(&f, "paid_at", false, &c.payment.paid_ms);
+    json_read_bool(&f, "accept_late", false, &c.payment.accept_late);
     c.payment.has_extras = json_read_extras(&f, &c.payment.extras) &&
                            !json_is_null(json_object_get(f.object, "extras"));
     json_read_int(&f, "order_version", false, 1, (int64_t)ORDER_VERSION_MAX, &version);

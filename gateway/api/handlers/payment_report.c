@@ -11,6 +11,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
+#include "proto/problem/late_refusal.h"
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 
@@ -70,9 +71,10 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
     if (reply_review(r) != REVIEW_NONE) {
         snprintf(out, PAYMENT_DETAIL_SIZE, "%s", payment_review_advice(reply_review(r)));
     } else if (r->result == RESULT_OK) {
-        snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "The payment arrived after the deadline, and the sale's stock, waiting line, "
-                 "limits or `late_payment` setting prevent accepting it. Refund the payment.");
+        snprintf(out, PAYMENT_DETAIL_SIZE, "%s Refund the payment%s.", late_refusal_text(r),
+                 late_refusal_can_be_overruled(r)
+                     ? ", or accept it with `accept_late` in POST /v1/orders/{order}/pay"
+                     : "");
     } else if (r->result == RESULT_NOT_FOUND) {
         bool by_reference =
             (x->faults & (PAYMENT_REFERENCE_UNKNOWN | PAYMENT_REFERENCE_SHARED)) != 0;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
+#include "engine/views/cheaper_sales.h"
 #include "proto/command/reply.h"
 #include "proto/record/records.h"
 #include "proto/record/sale_page.h"
@@ -172,6 +173,9 @@ static bool get_next(const struct engine *e, const Holdfast__Request *r, uint64_
     case HOLDFAST__REQUEST__BODY_LIST_SKUS:
         return engine_list_skus(e, cursor, &v->sku, 1) == 1;
     case HOLDFAST__REQUEST__BODY_LIST_SALES:
+        if (list->cheaper_than[0] != '\0') {
+            return engine_next_cheaper_sale(e, str_from(list->cheaper_than), cursor, &v->sale);
+        }
         if (list->open_catalogues) {
             return engine_list_open_catalogues(e, cursor, &v->sale, 1) == 1;
         }

@@ -197,8 +197,8 @@ def test_exchange(cluster, driver, shop):
     cluster.stage.expect(200, "POST", "/v1/sales/tee/close", who="admin", listener="admin")
     buyer.run("delete e.ask")
     buyer.node(".exchange .main").click()
-    wait_for(cluster, buyer, "has just sold out. You keep what you had.")
-    assert "has just sold out" in buyer.text("[role=status]") and held_by(cluster, "tee", "ann") == {"tee-S": 1}
+    wait_for(cluster, buyer, "kept for other buyers. You keep what you had. The shop can help you.")
+    assert "is sold out" in buyer.text("[role=status]") and held_by(cluster, "tee", "ann") == {"tee-S": 1}
 
     buyer.run(LOSE_FIRST_EXCHANGE)
     choose_instead(buyer, "tee-M")

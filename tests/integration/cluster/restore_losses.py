@@ -284,6 +284,35 @@ class Losses(unittest.TestCase):
         self.assertEqual(state(), before)
         self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
 
+    def test_the_controls_of_a_closed_sale_are_repeated(self):
+        """In the backup, the payment is listed for refund, and the sale is open beyond its later closing time."""
+        cluster = self.cluster
+        cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
+        cluster.stage.put_sku("A", 1)
+        cluster.stage.put_sale("S", ["A"], late_payment="refund", buyer_exchange_until="2099-01-01T00:00:00Z")
+        order = self.order("late")
+        TimeJump(BUILD, cluster).forward(2 * HOUR_MS)
+        cluster.wait("the expiry", lambda: self.status(order) == "expired")
+        self.pay(order)
+        self.save()
+        cluster.ctl("order", "pay", order, "--accept-late")
+        cluster.ctl("sale", "close", "S", "--yes")
+        cluster.ctl("sale", "put", "S", "--closes", "-1h", "--reset", "buyer-exchange-until")
+
+        def state():
+            sale = self.cluster.ctl_json("sale", "get", "S")
+            return (self.status(order), self.cluster.ctl_json("payment", "list"),
+                    sale["phase"], sale["closes_at"], sale.get("buyer_exchange_until"))
+        before = state()
+        self.assertEqual(before[:3], ("paid", [], "closed"))
+        self.wait_persisted()
+        self.restore()
+        self.run_listed(self.adopt()["losses"])
+        self.assertEqual(self.unrepeated(), set())
+        self.resume()
+        self.assertEqual(state(), before)
+        self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
+
     def test_staff_changes_and_refunds_are_listed_with_their_commands(self):
         self.cluster.shop("S", "A", units=100)
         self.cluster.shop("closing", "B", units=5)

@@ -47,6 +47,9 @@ test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson
 test('recalled-orders', find_program('python3'), args: [files('recalled_orders.py'), meson.project_build_root()],
   depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
+test('closed-sales', find_program('python3'), args: [files('closed_sales.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+
 test('recall-room', find_program('python3'), args: [files('recall_room.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 

@@ -539,6 +539,7 @@ void model_begin_batch(struct model *m, uint64_t index, int64_t time_ms)
     model_trim(m);
     for (uint32_t i = 0; i < m->limits.expiries_per_batch_max && end_one(m); i++) {
     }
+    model_retention_pass(m);
     for (uint32_t i = 0; i < m->limits.expiries_per_batch_max && model_retire_one(m); i++) {
     }
     for (uint32_t i = 0; i < m->limits.expiries_per_batch_max && model_report_one(m); i++) {

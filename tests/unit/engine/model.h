@@ -326,7 +326,8 @@ struct model {
     uint64_t acked[MODEL_SHARDS_MAX];
     uint64_t token;
     uint32_t format;
-    uint64_t raised; /* index of the change that ended format 1 */
+    uint64_t raised;      /* index of the change that ended format 1 */
+    int retention_passes; /* that are still to come, one in each batch */
     struct model_note notes[MODEL_NOTES];
     struct model_audit audit[MODEL_EVENTS_MAX];
     int audit_count;

@@ -41,6 +41,9 @@ static void describe(const struct command *c, bool waived, FILE *text)
     if (extras != NULL) {
         fputs(extras->count > 0 ? "extras set" : "extras removed", text);
     }
+    if (c->kind == COMMAND_PAYMENT_REPORT && c->payment.accept_late) {
+        fprintf(text, "%saccept_late", extras != NULL ? "; " : "");
+    }
     if (c->kind == COMMAND_ORDER_DESCRIBE && c->order_describe.sets_exchanges) {
         fprintf(text, "%sexchanges %s", extras != NULL ? "; " : "",
                 c->order_describe.exchanges_closed ? "closed" : "opened");

@@ -90,6 +90,9 @@ static enum result raise_format(struct model *m, uint32_t format)
     if (m->format < format && format >= 6) {
         model_turns_change_rules(m);
     }
+    if (m->format < 8 && format >= 8) {
+        model_request_retention_pass(m);
+    }
     m->format = m->format < format ? format : m->format;
     if (to_3) {
         model_parts_tell(m);

@@ -27,7 +27,7 @@ static bool came_after_closing(const struct model *m, int sale, int part,
         return true;
     }
     if (!s->closed && m->time >= s->now.closes_ms) {
-        return a->time >= s->now.closes_ms;
+        return a->number > s->additions_at_closing && a->time >= s->now.closes_ms;
     }
     return a->number > s->additions_at_closing && a->time >= s->ran_out_at &&
            (s->closed || m->time < s->now.opens_ms);

@@ -112,6 +112,9 @@ int64_t model_left_by_sales(const struct model *m, const struct model_order *o,
 /* Returns false when nothing is due. */
 bool model_retire_one(struct model *m);
 int64_t model_retire_due(const struct model *m);
+/* A closing time has become earlier, and the next batch lets the records follow. */
+void model_request_retention_pass(struct model *m);
+void model_retention_pass(struct model *m);
 
 /* ---- model_line.c ---- */
 

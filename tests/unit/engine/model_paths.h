@@ -63,6 +63,9 @@
     X(EXCHANGE_GIFTS, "exchange: gifts refused")                                                   \
     X(ADDITIONS_MERGED, "leftover: additions merged")                                              \
     X(LEFTOVER_EXCEEDED, "leftover: exceeded")                                                     \
+    X(TIGHTENED, "closed sale: tightened")                                                         \
+    X(RETENTION_SHORTENED, "retention: shortened")                                                 \
+    X(LATE_ACCEPTED, "late payment: accepted by the shop")                                         \
     X(EVICTED, "eviction")                                                                         \
     X(EVICTED_EARLY, "eviction: no grace")                                                         \
     X(EVICTION_DEFERRED, "eviction: deferred")                                                     \

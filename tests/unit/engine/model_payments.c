@@ -324,7 +324,9 @@ bool model_payment_is_corrected(const struct model *m, const struct command *c)
     bool fits_now = order >= 0 &&
                     (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_EXPIRED) &&
                     model_payment_fits(m, o, c);
-    return known >= 0 && (same_report(m, p, c) ? (late && timed_anew) || fits_now : !late);
+    return known >= 0 &&
+           (same_report(m, p, c) ? (late && (timed_anew || c->payment.accept_late)) || fits_now
+                                 : !late);
 }
 
 static void describe(struct model_event *v, const struct command *c, const char *reason)
@@ -449,6 +451,26 @@ static bool passes_nobody(struct model *m, const struct model_order *o)
     return model_check_limits(m, o, NULL, &unused) == RESULT_OK;
 }
 
+/* Why not even the shop can give an expired order its units; LATE_NEXT_SALE: it can. */
+static enum late_refusal obstacle_for_shop(struct model *m, const struct model_order *o,
+                                           bool sent_in_time)
+{
+    struct model_units wanted = {0};
+    struct reply unused = {0};
+    if (!sent_in_time && model_check_limits(m, o, NULL, &unused) != RESULT_OK) {
+        return LATE_USER_LIMIT;
+    }
+    model_units_add_order(m, &wanted, o);
+    for (int i = 0; i < wanted.count; i++) {
+        int part = wanted.skus[i];
+        int64_t free = model_available(m, part) + model_allowance(m, o, part);
+        if (wanted.of[part] > model_left_by_entries(m, part, free)) {
+            return LATE_SOLD_OUT;
+        }
+    }
+    return LATE_NEXT_SALE;
+}
+
 static void list_unmatched(struct model *m, const struct command *c, int64_t refunded)
 {
     struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
@@ -568,21 +590,38 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     bool believed = c->payment.paid_ms != 0 && c->payment.paid_ms >= first->created - 300000 &&
                     c->payment.paid_ms <= m->time;
     bool sent_in_time = m->format >= 2 && believed && c->payment.paid_ms < o->pay_by;
-    bool policy = m->sales[o->sale].now.late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE &&
-                  (m->format < 6 || passes_nobody(m, o));
+    int64_t refunded = model_refunded_before(m, c);
+    bool only_overrules =
+        timed_anew && (c->payment.paid_ms == 0 || c->payment.paid_ms == m->returns[known].paid);
+    if (only_overrules && (refunded > 0 || o->status != ORDER_REFUND_DUE)) {
+        r->detail = LATE_BEING_REFUNDED;
+        return pay_reply(m, o, RESULT_OK, r);
+    }
+    bool shop_accepts = c->payment.accept_late && refunded == 0;
+    bool takes_late =
+        shop_accepts || m->sales[o->sale].now.late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE;
+    bool policy = takes_late && (m->format < 6 || passes_nobody(m, o));
     bool accepted =
         refusal == RESULT_OK && (pending || ((policy || sent_in_time) && still_free(m, o)));
-    int64_t refunded = model_refunded_before(m, c);
+    enum late_refusal late = LATE_REASON_UNKNOWN;
+    if (m->format >= 8 && refusal == RESULT_OK && !accepted) {
+        late =
+            takes_late || sent_in_time ? obstacle_for_shop(m, o, sent_in_time) : LATE_SALE_REFUNDS;
+        accepted = shop_accepts && late == LATE_NEXT_SALE;
+    }
     if (refunded > 0 && refunded == c->payment.amount && refusal == RESULT_OK) {
         refusal = RESULT_ORDER_NOT_PAYABLE;
         accepted = false;
     }
-    if (refusal == RESULT_OK && expired && !sent_in_time &&
-        m->sales[o->sale].now.late_payment == LATE_PAYMENT_ACCEPT_IF_AVAILABLE &&
+    if (refusal == RESULT_OK && expired && !sent_in_time && takes_late &&
         !model_knows_past(m, o->sale, o->user)) {
         r->order = o->id;
         r->detail = ARCHIVED_USER;
         return RESULT_ARCHIVED;
+    }
+    if (only_overrules && !accepted) {
+        r->detail = late;
+        return pay_reply(m, o, RESULT_OK, r);
     }
     if (refusal == RESULT_OK && !accepted && c->payment.amount == 0 &&
         model_is_catalogue(m, o->sale)) {
@@ -603,6 +642,10 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     if (known >= 0) {
         m->reached[PATH_EXTRAS_FIT_NOW] += !timed_anew && same_report(m, &m->returns[known], c);
         return_correct(m, known, accepted ? o->id : 0);
+    }
+    m->reached[PATH_LATE_ACCEPTED] += only_overrules;
+    if (m->format >= 8 && refusal == RESULT_OK && !accepted) {
+        r->detail = refunded > 0 ? LATE_BEING_REFUNDED : late;
     }
     if (refusal == RESULT_AMOUNT_MISMATCH && c->payment.is_outdated) {
         m->reached[PATH_EXTRAS_OUTDATED]++;

@@ -279,6 +279,35 @@ static void retire_sale(struct model *m, int sale)
     forget_member(m, x);
 }
 
+void model_request_retention_pass(struct model *m)
+{
+    if (m->retention_passes < 2 && m->order_slots.used_max + m->answer_slots.used_max > 0) {
+        m->retention_passes++;
+    }
+}
+
+/* The model's tables are small enough for the engine to pass over them in one batch. */
+void model_retention_pass(struct model *m)
+{
+    if (m->retention_passes == 0) {
+        return;
+    }
+    m->retention_passes--;
+    for (struct model_order *o = m->orders; o < m->orders + m->orders_count; o++) {
+        if (!o->gone && o->status != ORDER_PENDING_PAYMENT &&
+            o->due > model_retention_end(m, o->sale, m->time)) {
+            o->due = model_retention_end(m, o->sale, o->changed);
+            m->reached[PATH_RETENTION_SHORTENED]++;
+        }
+    }
+    for (struct model_answer *a = m->answers; a < m->answers + m->answers_count; a++) {
+        if (!a->gone && a->order < 0 && a->sale >= 0 &&
+            a->due > model_retention_end(m, a->sale, m->time)) {
+            a->due = model_retention_end(m, a->sale, m->sales[a->sale].changed);
+        }
+    }
+}
+
 bool model_retire_one(struct model *m)
 {
     int order = first_order_to_retire(m), answer = first_answer_to_retire(m);
@@ -304,6 +333,7 @@ int64_t model_retire_due(const struct model *m)
 {
     int evicted;
     int64_t due = next_eviction(m, &evicted);
+    due = m->retention_passes > 0 && m->time < due ? m->time : due;
     int order = first_order_to_retire(m), answer = first_answer_to_retire(m);
     int sale = first_sale_to_retire(m);
     due = order >= 0 && m->orders[order].due < due ? m->orders[order].due : due;

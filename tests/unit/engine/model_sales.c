@@ -201,6 +201,20 @@ static struct command_sale with_opening(const struct model *m, struct command_sa
     return d;
 }
 
+static bool tightens(const struct command_sale *old, const struct command_sale *d)
+{
+    struct command_sale rest = *d;
+    rest.late_payment = old->late_payment;
+    rest.buyer_exchange_until = old->buyer_exchange_until;
+    rest.closes_ms = old->closes_ms;
+    rest.eligibility_closes_ms = old->eligibility_closes_ms;
+    return !d->reopen && d->closes_ms > d->opens_ms && same_sale(old, &rest) &&
+           !same_sale(old, d) &&
+           (d->late_payment == old->late_payment || d->late_payment == LATE_PAYMENT_REFUND) &&
+           d->buyer_exchange_until <= old->buyer_exchange_until && d->closes_ms <= old->closes_ms &&
+           d->eligibility_closes_ms <= old->eligibility_closes_ms;
+}
+
 enum result model_sale_put(struct model *m, const struct command *c, struct reply *r)
 {
     const struct command_sale terms = with_opening(m, c->sale_put), *d = &terms;
@@ -222,8 +236,9 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     if (sale >= 0 && d->catalogue != model_is_catalogue(m, sale)) {
         return model_invalid(m, INVALID_KIND_IS_FIXED, 0, r);
     }
-    if ((sale >= 0 && model_phase(m, sale) == SALE_CLOSED && !may_go_on(m, sale, d)) ||
-        d->closes_ms <= m->time) {
+    bool is_closed = sale >= 0 && model_phase(m, sale) == SALE_CLOSED;
+    bool stays_closed = is_closed && m->format >= 8 && tightens(&m->sales[sale].now, d);
+    if (!stays_closed && ((is_closed && !may_go_on(m, sale, d)) || d->closes_ms <= m->time)) {
         r->sale_phase = SALE_CLOSED;
         return RESULT_SALE_CLOSED;
     }
@@ -262,9 +277,10 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
     if (changed && m->format >= 5) { /* units are not kept for an offer that goes */
         model_look_at_sale(m, sale);
     }
-    m->reached[PATH_CATALOGUE_REOPENED] += s->now.catalogue && model_phase(m, sale) == SALE_CLOSED;
+    m->reached[PATH_CATALOGUE_REOPENED] += s->now.catalogue && is_closed && !stays_closed;
     model_note_stop(m, sale, d);
-    s->closed = false;
+    s->closed = s->closed && stays_closed;
+    m->reached[PATH_TIGHTENED] += stays_closed;
     s->paused_total = s->now.opens_ms == d->opens_ms ? s->paused_total : 0;
     s->now = *d;
     if (other_draw) {
@@ -279,7 +295,12 @@ enum result model_sale_put(struct model *m, const struct command *c, struct repl
         note_change(m, sale, c, d->by);
         tell(m, sale, &old, own, s->version > 1, c, d->by);
     }
-    s->due = model_retention_end(m, sale, 0);
+    if (!stays_closed || (!s->parked && !s->retired && s->due > m->time)) {
+        s->due = model_retention_end(m, sale, 0);
+        if (m->format >= 8 && d->closes_ms < old.closes_ms && !d->catalogue) {
+            model_request_retention_pass(m);
+        }
+    }
     for (int i = 0; i < d->offers_count; i++) {
         allow_overselling(m, model_find_sku(m, d->offers[i].sku), d->offers[i].oversell_allowance);
     }

@@ -195,6 +195,13 @@ static void test_extras_of_a_payment(void **state)
     assert_int_equal(round_trip(&c)->payment.order_version, ORDER_VERSION_MAX);
     assert_int_equal(command_format(&c), 6);
     REFUSED(c, x.payment.order_version++);
+    assert_false(round_trip(&c)->payment.accept_late);
+    c.payment.accept_late = true;
+    expect_extras(&round_trip(&c)->payment.extras, &two);
+    c.payment.has_extras = false;
+    assert_true(round_trip(&c)->payment.accept_late);
+    assert_false(round_trip(&c)->payment.has_extras);
+    assert_int_equal(command_format(&c), 8);
 }
 
 static void test_parts(void **state)

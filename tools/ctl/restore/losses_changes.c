@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "proto/format_rules.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
@@ -16,6 +17,7 @@ struct sale_loss {
     json_t *fields;
     json_t *offers;                /* SKU: its fields */
     const Holdfast__Sale *present; /* NULL: the backup does not have the sale */
+    bool is_backdated; /* its new closing time has passed, so the sale must be closed first */
 };
 
 static void fold_change(struct sale_loss *s, const json_t *change)
@@ -101,6 +103,9 @@ static void add_definition(json_t *row, const struct sale_loss *s)
     json_object_del(definition, "paused");
     json_object_del(definition, "closed");
     json_object_del(definition, "drawn");
+    if (s->is_backdated) {
+        json_object_del(definition, "closes_at");
+    }
     json_object_foreach(s->offers, sku, fields)
     {
         write_offer(&offers, s, sku, fields);
@@ -181,7 +186,11 @@ static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const c
     if (losses_text(row, "command")[0] != '\0') {
         losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", s->id));
     }
-    if (json_is_true(json_object_get(s->fields, "closed"))) {
+    if (s->is_backdated) {
+        add_control(l, row, s->id, "close");
+        losses_add_command(row, "command", "sale put --closes=%s -- %s",
+                           losses_text(s->fields, "closes_at"), shell_word(s->id));
+    } else if (json_is_true(json_object_get(s->fields, "closed"))) {
         add_control(l, row, s->id, "close");
     } else if (json_is_true(paused) || offers_short_sku(l, s)) {
         add_control(l, row, s->id, "pause");
@@ -193,6 +202,15 @@ static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const c
         losses_set_action(row, LOSS_NONE);
     }
     return row;
+}
+
+static bool is_backdated(const struct losses *l, const struct sale_loss *s, int64_t now_ms)
+{
+    int64_t closes_ms = 0;
+    return format_has_rule(l->format, RULE_CLOSED_SALE_CAN_TIGHTEN) &&
+           s->present->phase != SALE_CLOSED &&
+           clock_parse_rfc3339(str_from(losses_text(s->fields, "closes_at")), &closes_ms) == 0 &&
+           closes_ms <= now_ms;
 }
 
 static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *changes)
@@ -214,6 +232,7 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
         fold_change(&s, json_array_get(changes, i));
         by = losses_text(json_array_get(changes, i), "by");
     }
+    s.is_backdated = response != NULL && is_backdated(l, &s, response->time_ms);
     if (json_array_size(changes) > 0) {
         list_reopening(l, &s, by);
         describe_changes(&description, &s, by);

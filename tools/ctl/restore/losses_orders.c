@@ -268,6 +268,10 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
     enum ctl_exit rv = losses_submit(l, &c, &reply);
     rv = rv == CTL_OK && l->dry ? read_order_status(l, h->id, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;
+    const json_t *listed = json_object_get(l->returnable, payment);
+    if (*paid && strcmp(losses_text(listed, "returned_by"), "corrected") == 0) {
+        json_object_del(l->returnable, payment); /* it left the list to pay this order */
+    }
     if (*paid) {
         json_t *row = losses_add(l, "payment", h->id, LOSS_REPLAYED, "%s paid with payment %s",
                                  losses_text(h->last, "user"), payment);

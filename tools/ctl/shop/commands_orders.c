@@ -100,6 +100,8 @@ static const struct ctl_command rows[] = {
      "\n"
      "A payment whose amount differs from the order total is refused and is not recorded. A\n"
      "payment after the deadline is handled according to the sale's late payment policy.\n"
+     "With --accept-late, you can accept it nevertheless, even from the next sale's stock. That\n"
+     "also works for an order that is refund_due, until the refund of its payment has begun.\n"
      "\n"
      "If the payment includes delivery, tax or a discount that the order does not have, pass\n"
      "all extras with --extra. They replace the extras of the order and change its total.",
@@ -111,7 +113,8 @@ static const struct ctl_command rows[] = {
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"currency", CTL_TEXT, "CODE",
         "ISO 4217 currency code, such as EUR; required with --amount"},
-       EXTRA_OPTION("an extra that was paid (4.90, or 490 in minor units); repeatable; '' for none")),
+       EXTRA_OPTION("an extra that was paid (4.90, or 490 in minor units); repeatable; '' for none"),
+       {"accept-late", CTL_FLAG, NULL, "accept a late payment that the sale refuses (data format 8)"}),
      .role = CTL_WRITER, .run = order_pay_run},
     {"order cancel", "cancel an unpaid order",
      "Cancels an unpaid order and makes its units available again. With --line, only the\n"

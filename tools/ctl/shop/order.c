@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "proto/command/command.h"
+#include "proto/problem/late_refusal.h"
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 #include "proto/record/order_text.h"
@@ -178,7 +179,7 @@ static enum ctl_exit check_payment(struct ctl *ctl, const Holdfast__Order *o,
     if (command->payment.amount != o->amount ||
         strcmp(command->payment.currency, o->currency) != 0) {
         refusal.result = RESULT_AMOUNT_MISMATCH;
-    } else if (!is_payable(o) && !ctl_given(ctl, "idempotency-key")) {
+    } else if (!is_payable(o) && !ctl_given(ctl, "idempotency-key") && command->key.len == 0) {
         refusal.result = RESULT_ORDER_NOT_PAYABLE; /* with a key it may be a repetition */
     } else {
         return CTL_OK;
@@ -297,6 +298,50 @@ static void refuse_payment(struct ctl *ctl, const struct reply *r, const struct 
     ctl_hint("if the buyer has paid again, use the id of the new payment");
 }
 
+/* Finds the ID of the payment whose refund an order waits for. It stays empty if there is none. */
+static enum ctl_exit find_late_payment(struct ctl *ctl, uint64_t order,
+                                       char id[static KEY_SIZE_MAX + 1])
+{
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    struct ctl_pages pages = {
+        .question = {HOLDFAST__REQUEST__BODY_LIST_PAYMENTS, &list, CLIENT_TARGET_LEADER}};
+    while (ctl_next_page(ctl, &pages)) {
+        for (size_t i = 0; i < pages.count; i++) {
+            const Holdfast__Payment *p = pages.items[i];
+            if (p->order == order && strcmp(p->reason, "LATE") == 0) {
+                str_copy(id, KEY_SIZE_MAX + 1, str_from(p->id));
+            }
+        }
+    }
+    return pages.rv;
+}
+
+/* Makes that payment the command's. Any other would be listed as a second payment to refund. given: NULL, or its ID. */
+static enum ctl_exit name_late_payment(struct ctl *ctl, const char *given,
+                                       char id[static KEY_SIZE_MAX + 1], struct command *command)
+{
+    enum ctl_exit rv = find_late_payment(ctl, command->payment.order, id);
+    if (rv == CTL_OK && given != NULL && id[0] != '\0' && strcmp(given, id) != 0) {
+        return ctl_usage(ctl, "the late payment of this order is %s, not %s", id, given);
+    }
+    command->key = str_from(id);
+    return rv;
+}
+
+static void explain_refund_due(const struct reply *r)
+{
+    char order[ORDER_ID_TEXT_SIZE];
+    order_id_format(r->order, order);
+    ctl_say("the order is not paid. %s", late_refusal_text(r));
+    if ((r->flags & REPLY_RETURNED) != 0) {
+        ctl_say("the payment has been refunded since");
+    } else if (late_refusal_can_be_overruled(r)) {
+        ctl_hint("refund the payment, or accept it: holdfastctl order pay %s --accept-late", order);
+    } else {
+        ctl_hint("refund the payment, which is listed by: holdfastctl payment list");
+    }
+}
+
 /* Submits it. Whoever mistypes the id of a payment in the list hears that other money was recorded. */
 static enum ctl_exit pay(struct ctl *ctl, struct command *command, const char *id, bool is_new)
 {
@@ -314,7 +359,10 @@ static enum ctl_exit pay(struct ctl *ctl, struct command *command, const char *i
                 "payment",
                 id);
     }
-    return CTL_OK;
+    if (reply.order_status == ORDER_REFUND_DUE) {
+        explain_refund_due(&reply);
+    }
+    return command->payment.accept_late && reply.order_status != ORDER_PAID ? CTL_REFUSED : CTL_OK;
 }
 
 enum ctl_exit order_pay_run(struct ctl *ctl)
@@ -334,6 +382,10 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
         command.kind = COMMAND_PAYMENT_REPORT;
         command.payment.has_extras = true;
     }
+    if (ctl_given(ctl, "accept-late")) {
+        command.kind = COMMAND_PAYMENT_REPORT;
+        command.payment.accept_late = true;
+    }
     Holdfast__Response *response;
     const Holdfast__Payment *listed = NULL;
     bool has_list = false;
@@ -349,13 +401,23 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
     Holdfast__Order *o = response->orders->items[0];
     rv = apply_extras(ctl, o, &command);
     find_amount(ctl, o, &command);
+    char late_id[KEY_SIZE_MAX + 1] = "";
+    bool overrules = command.payment.accept_late && o->status == ORDER_REFUND_DUE;
+    if (rv == CTL_OK && overrules) {
+        rv = name_late_payment(ctl, id, late_id, &command);
+    }
     rv = rv == CTL_OK && id != NULL ? find_payment(ctl, id, &pages, &has_list, &listed) : rv;
     rv = rv == CTL_OK && listed != NULL ? check_listed(ctl, o, id, listed) : rv;
     rv = rv == CTL_OK ? check_payment(ctl, o, &command) : rv;
     bool is_new = has_list && listed == NULL && is_payable(o);
     ctl_free(pages.page);
     ctl_free(response);
-    return rv == CTL_OK ? pay(ctl, &command, id, is_new) : rv;
+    rv = rv == CTL_OK ? pay(ctl, &command, id, is_new) : rv;
+    if (rv == CTL_OK && overrules && sinks_find_refunder(ctl) != REFUNDER_STAFF) {
+        ctl_say("a service that refunds late payments by itself may have begun to refund this one: "
+                "check at your payment platform before you ship");
+    }
+    return rv;
 }
 
 enum ctl_exit order_cancel_run(struct ctl *ctl)

@@ -20,6 +20,7 @@
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/money.h"
 #include "tools/ctl/shop/sale_catalogue.h"
+#include "tools/ctl/shop/sale_warnings.h"
 
 /* What was asked for, apart from the sale as it is: objects with the fields that a sale has in JSON. */
 struct wish {
@@ -362,6 +363,20 @@ static void warn_of_kits(struct ctl *ctl, const struct command_sale *sale)
     }
 }
 
+/* Whether it names only what a closed sale can tighten. Such a command can be repeated, while any other is refused. */
+static bool names_only_ends(const struct wish *w)
+{
+    static const char *const ends[] = {"late_payment", "buyer_exchange_until", "closes_at",
+                                       "eligibility_closes_at"};
+    size_t named = 0;
+    for (size_t i = 0; i < ARRAY_COUNT(ends); i++) {
+        named += json_object_get(w->flags, ends[i]) != NULL ? 1 : 0;
+        named += json_object_get(w->file, ends[i]) != NULL ? 1 : 0;
+    }
+    return !w->reopen && named > 0 &&
+           named == json_object_size(w->flags) + json_object_size(w->file);
+}
+
 /* The attempt `number`, from 1. *again: somebody was faster. */
 static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
 {
@@ -392,7 +407,8 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     }
     struct reply reply = {0};
     if (rv == CTL_OK && present != NULL && !expected && !incomplete &&
-        present->phase != SALE_CLOSED && sale_definition_equal(sale, &old)) {
+        (present->phase != SALE_CLOSED || names_only_ends(w)) &&
+        sale_definition_equal(sale, &old)) {
         reply = (struct reply){.version = present->version, /* as it shall be */
                                .sale_phase = (uint8_t)present->phase,
                                .index = response->index};
@@ -418,6 +434,9 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     }
     if (rv == CTL_OK && sale->allocation != ALLOCATION_FIRST_COME) {
         warn_of_kits(ctl, sale);
+    }
+    if (rv == CTL_OK) {
+        sale_warnings_print(ctl, &old, sale, &reply);
     }
     json_decref(document);
     ctl_free(response);

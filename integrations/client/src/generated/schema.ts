@@ -158,6 +158,8 @@ export interface paths {
          *
          *     You can change prices and remove offers while a sale has orders. Existing orders keep their units, prices, currency and
          *     deadline. A late payment for a SKU that is no longer offered gets no oversell allowance.
+         *
+         *     From data format 8 on, you can tighten a closed sale (docs/reference/payment-rules.md) without reopening it.
          */
         patch: operations["patchSale"];
         trace?: never;
@@ -1423,6 +1425,9 @@ export interface paths {
          *     To confirm a cart (docs/reference/routes.md) without prices, send its `order_id` as `payment_id`, an `amount` of 0 and its
          *     `currency`. If the cart has expired and cannot get its units back, the response is `ORDER_NOT_PAYABLE`, and no payment
          *     to refund is recorded.
+         *
+         *     With `accept_late`, you can accept a late payment (docs/reference/payment-rules.md) that the sale refuses, also
+         *     by repeating a request that made the order `refund_due`.
          */
         post: operations["payOrder"];
         delete?: never;
@@ -3962,6 +3967,8 @@ export interface components {
              * @description when the money was sent
              */
             paid_at?: string;
+            /** @description accept a late payment even if the sale refunds late payments, or the units are the next sale's stock; needs data format 8 */
+            accept_late?: boolean;
         };
         OrderPaid: {
             /** @description the order */
