@@ -17,8 +17,11 @@
 
 #define BACKOFF_MIN_MS 500
 #define BACKOFF_MAX_MS 15000
-#define LOOK_AGAIN_MS  5000 /* at a database that is not ready for entries */
 #define JSON_OID       114
+
+/* The persister claims a new database within moments, and bulk changes wait only five seconds for their entries to be copied. */
+#define UNCLAIMED_RETRY_MS 250
+#define NO_TABLE_RETRY_MS  5000 /* each attempt is an error in the server's log */
 
 /* For a database whose encoding lacks a character. Names stay searchable unless escaping the reasons is not enough. */
 enum escaping { ESCAPE_NOTHING, ESCAPE_REASONS, ESCAPE_ALL };
@@ -92,14 +95,14 @@ static void try_again(struct audit_writer *w, uint64_t now_ms)
 }
 
 /* The database lacks the table, or belongs to nobody yet, or to another cluster. */
-static void look_again(struct audit_writer *w, uint64_t now_ms)
+static void look_again(struct audit_writer *w, uint64_t at_ms)
 {
     (void)str_copy(
         w->error, sizeof w->error,
         STR_LITERAL(
             "the database lacks the table holdfast.audit_log, or does not belong to this cluster"));
     w->step = STEP_ASK;
-    w->not_before_ms = now_ms + LOOK_AGAIN_MS;
+    w->not_before_ms = at_ms;
 }
 
 static bool lacks_table(const struct lane *lane)
@@ -134,14 +137,14 @@ static void ask(struct audit_writer *w, uint64_t now_ms)
 static void take_answer(struct audit_writer *w, uint64_t now_ms)
 {
     if (lacks_table(&w->lane)) {
-        look_again(w, now_ms);
+        look_again(w, now_ms + NO_TABLE_RETRY_MS);
     } else if (lacks_character(&w->lane) && w->step == STEP_BUSY && w->escaping != ESCAPE_ALL) {
         w->escaping = w->escaping == ESCAPE_NOTHING ? ESCAPE_REASONS : ESCAPE_ALL;
         w->step = STEP_READY; /* the caller puts the same entries again */
     } else if (w->lane.sqlstate[0] != '\0') {
         try_again(w, now_ms);
     } else if (lane_rows(&w->lane) == 0) {
-        look_again(w, now_ms);
+        look_again(w, now_ms + UNCLAIMED_RETRY_MS);
     } else {
         w->newest =
             w->step == STEP_ASKED ? strtoull(lane_value(&w->lane, 0, 0), NULL, 10) : w->sent;

@@ -422,6 +422,25 @@ static void test_bulk_changes_wait_for_a_copy_that_advances(void **unused)
     audit_copy_destroy(c);
 }
 
+/* The first question can precede the persister's claim. The copy's clock stands still between the steps. */
+static void test_a_new_database_is_used_while_bulk_changes_wait(void **unused)
+{
+    (void)unused;
+    struct audit_writer *w = audit_writer_create(url, cluster);
+    uint64_t now_ms = clock_monotonic_ms(), newest;
+    while (strstr(audit_writer_error(w), "does not belong") == NULL) {
+        assert_false(audit_writer_tick(w, now_ms, &newest));
+        assert_true(clock_monotonic_ms() < now_ms + DEADLINE_MS);
+        clock_sleep_ms(2);
+    }
+    own_database(HOME);
+    while (!audit_writer_tick(w, now_ms + AUDIT_COPY_PATIENCE_MS / 10, &newest)) {
+        assert_true(clock_monotonic_ms() < now_ms + DEADLINE_MS);
+        clock_sleep_ms(2);
+    }
+    audit_writer_destroy(w);
+}
+
 /* ---- reading ---- */
 
 static struct text page; /* what came */
@@ -625,6 +644,7 @@ int main(int argc, char **argv)
         TEST(test_a_cut_character),
         TEST(test_a_stuck_copy_is_reported),
         TEST(test_bulk_changes_wait_for_a_copy_that_advances),
+        TEST(test_a_new_database_is_used_while_bulk_changes_wait),
         TEST(test_memory_and_postgres_say_the_same),
         TEST(test_c_and_sql_erase_the_same_staff),
     };
