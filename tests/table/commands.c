@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/record/catalogue.h"
 #include "proto/record/order_id.h"
 
 static uint64_t version_option(const struct scenario *s)
@@ -114,6 +115,11 @@ static void read_sale(struct scenario *s, struct command *c)
 #define READ(kind, member, flag, ...) d->member = (SALE_TYPE_##kind)word_option_number(s, flag, 0);
     SALE_LATER_OPTIONS(READ)
 #undef READ
+    if (d->catalogue) {
+        d->opens_ms = word_option_number(s, "opens", 0);
+        d->closes_ms = word_option_number(s, "closes", CATALOGUE_CLOSES_MS);
+        d->orders_per_user_max = CATALOGUE_ORDERS_PER_USER;
+    }
     const char *gives = word_option(s, "gives");
     while (gives != NULL && d->allocation <= ALLOCATION_MAX &&
            strcmp(gives, allocation_name((enum allocation)d->allocation)) != 0) {
@@ -146,17 +152,22 @@ static void read_sale(struct scenario *s, struct command *c)
     }
 }
 
-/* SKU:QUANTITY words, from the word `from` on; returns how many. */
+/* SKU:QUANTITY[:PRICE] words, from the word `from` on; returns how many. */
 static uint8_t read_lines(struct scenario *s, int from, struct command_line *lines)
 {
     uint8_t count = 0;
     for (int i = from; i < s->words_count; i++) {
-        char *parts[2];
-        if (strchr(s->words[i], '=') != NULL || word_split(s->words[i], parts, 2) != 2) {
+        char *parts[3];
+        int parts_count = strchr(s->words[i], '=') == NULL ? word_split(s->words[i], parts, 3) : 0;
+        if (parts_count < 2) {
             continue;
         }
-        lines[count].sku = str_from(parts[0]);
-        lines[count++].quantity = (uint32_t)word_number(s, parts[1]);
+        lines[count++] = (struct command_line){
+            .sku = str_from(parts[0]),
+            .quantity = (uint32_t)word_number(s, parts[1]),
+            .has_price = parts_count == 3,
+            .unit_price = parts_count == 3 ? word_number(s, parts[2]) : 0,
+        };
     }
     return count;
 }

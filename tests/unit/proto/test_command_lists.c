@@ -266,6 +266,40 @@ static void test_exchange(void **state)
     REFUSED(c, x.order_exchange.by = id_sample('b', BY_SIZE_MAX + 1));
 }
 
+static void test_prices_of_order_lines(void **state)
+{
+    (void)state;
+    struct command c = command_sample(COMMAND_ORDER_PLACE);
+    c.order_place.lines[0].has_price = true;
+    c.order_place.lines[2].has_price = true;
+    c.order_place.lines[2].unit_price = UNIT_PRICE_MAX;
+    const struct command_line *lines = round_trip(&c)->order_place.lines;
+    assert_true(lines[0].has_price && !lines[1].has_price && lines[2].has_price);
+    assert_int_equal(lines[1].unit_price, 0);
+    assert_int_equal(lines[2].unit_price, UNIT_PRICE_MAX);
+    assert_int_equal(lines[2].quantity, 2);
+    assert_int_equal(command_format(&c), 8);
+    REFUSED(c, x.order_place.lines[2].unit_price++);
+    REFUSED(c, x.order_place.lines[2].unit_price = -1);
+    REFUSED(c, x.order_place.lines[1].quantity = COMMAND_LINE_HAS_PRICE + 1);
+}
+
+static void test_long_cancellation(void **state)
+{
+    (void)state;
+    struct command c = command_sample(COMMAND_ORDER_CANCEL);
+    for (int i = 0; i < ORDER_LINES_MAX; i++) {
+        c.order_cancel.lines[i] = (struct command_line){.sku = T("A"), .quantity = 1};
+    }
+    c.order_cancel.lines_count = OFFERED_LINES_MAX;
+    assert_int_equal(command_format(&c), 2);
+    c.order_cancel.lines_count++;
+    assert_int_equal(command_format(&c), 8);
+    c.order_cancel.lines_count = ORDER_LINES_MAX;
+    assert_int_equal(round_trip(&c)->order_cancel.lines_count, ORDER_LINES_MAX);
+    REFUSED(c, x.order_cancel.lines[0].has_price = true);
+}
+
 static void test_payment_progress(void **state)
 {
     (void)state;
@@ -372,6 +406,8 @@ int main(void)
         cmocka_unit_test(test_extras_of_a_payment),
         cmocka_unit_test(test_parts),
         cmocka_unit_test(test_exchange),
+        cmocka_unit_test(test_prices_of_order_lines),
+        cmocka_unit_test(test_long_cancellation),
         cmocka_unit_test(test_payment_progress),
         cmocka_unit_test(test_recalled_extras),
         cmocka_unit_test(test_recalled_exchange),
