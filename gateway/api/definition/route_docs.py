@@ -672,8 +672,8 @@ STOCK = {
     "countStocks": Doc(
         """
         Applies up to 1,000 [stock counts](routes.md#report-a-stock-count). A count with `unshipped` must have `sold`, which you
-        [look up before counting](../guides/warehouse.md#counting-many-products-from-a-program). There is no `If-Match` for the
-        items, so a count overwrites any change of `received` since the lookup.
+        [look up before counting](../guides/warehouse.md#counting-many-products-from-a-program). Send the lookup's `received`
+        and `version` too, so that a count gets 412 `STALE_VERSION` instead of undoing a later delivery or write-off.
 
         A refused count does not affect the others. If the body itself is invalid, the response is 400 and nothing changes.
         If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same keys.

@@ -314,6 +314,8 @@ SCHEMAS: dict[str, Schema] = {
             "key!": field(TEXT, "the count's idempotency key", minLength=1, maxLength=128),
             "sku!": "Id",
             **COUNT,
+            "received": field(UNITS, "from the lookup; the count is refused if it has changed. It needs `version`"),
+            "version": field(INT, "from the lookup; the count is refused if it has changed", minimum=1),
         })), "at most one count for each SKU", minItems=1, maxItems=1000),
     }),
     "CountsReported": record({

@@ -20,6 +20,7 @@ struct count_item {
     struct count_batch *batch;
     struct str key;
     struct stock_count count;
+    uint64_t if_version; /* as in struct command */
     bool lacks_ledger;
     struct client_call call;
 };
@@ -55,6 +56,7 @@ static void add_command(struct command_batch *commands, const struct count_item 
     enum problem problem = stock_count_prepare(&item->count, &c, detail);
     c.scope = item->batch->exchange->scope;
     c.key = item->key;
+    c.if_version = item->if_version;
     if (problem == PROBLEM_NONE && !item->lacks_ledger) {
         command_batch_add(commands, &c);
         return;
@@ -154,6 +156,15 @@ static void check_restored(struct exchange *x, const Holdfast__Response *r)
 
 /* ---- the request ---- */
 
+/* The two figures of which a single count's ETag consists. */
+static uint64_t read_precondition(struct json_fields *f)
+{
+    int64_t received = 0, version = 0;
+    bool has_received = json_read_int(f, "received", false, 0, STOCK_MAX, &received);
+    json_read_int(f, "version", has_received, 1, INT64_MAX, &version);
+    return has_received ? command_if_stock((uint64_t)version, received) : (uint64_t)version;
+}
+
 /* skus has a member for the SKU of each earlier item. */
 static void read_item(struct json_fields *f, json_t *skus, struct count_item *item)
 {
@@ -161,6 +172,7 @@ static void read_item(struct json_fields *f, json_t *skus, struct count_item *it
     json_read_batch_key(f, &item->key);
     json_read_id(f, "sku", true, &sku);
     item->count = stock_count_read(f, sku);
+    item->if_version = read_precondition(f);
     json_read_end(f);
     if (f->fault->set) {
         return;

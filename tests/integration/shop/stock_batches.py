@@ -99,6 +99,18 @@ def test_orders_between_lookup_and_count(stage):
     assert [i["available"] for i in look_up(stage, *skus)] == [0, 4]
 
 
+def test_write_off_between_lookup_and_count(stage):
+    skus = ["whole", "broken"]
+    open_sale(stage, skus, 10)
+    counts = [item(i["id"], 11, unshipped=0, sold=i["sold"], received=i["received"], version=i["version"])
+              for i in look_up(stage, *skus)]
+    sell(stage, skus, 1)
+    CLUSTER.ctl("sku", "write-off", "broken", 4, "--reason", "dropped")
+    for _ in range(2):
+        assert outcomes(count(stage, *counts)) == [(201, 1), (412, "STALE_VERSION")]
+    assert [i["available"] for i in look_up(stage, *skus)] == [10, 5]
+
+
 def test_steady_sales(stage):
     skus = ["left", "right"]
     open_sale(stage, skus, 30)
@@ -132,6 +144,7 @@ def test_invalid_bodies_change_nothing(stage):
     for name, value in (("key", None), ("key", "a b"), ("key", ".."), ("sku", "kept"), ("sku", "x" * 65), ("counted", -1),
                         ("sold", None), ("reason", "x" * 121), ("colour", 1)):
         check(COUNTS, {"counts": [good, {**item("other", 1, unshipped=0, sold=0), name: value}]}, f"/counts/1/{name}")
+    check(COUNTS, {"counts": [{**good, "received": 5}]}, "/counts/0/version")
     check(COUNTS, {"counts": [good, 7]}, "/counts/1")
     for counts in ([], [good, *(item(f"sku-{n}", 1) for n in range(1000))]):
         check(COUNTS, {"counts": counts}, "/counts", "1 to 1000 ")
