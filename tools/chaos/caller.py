@@ -84,6 +84,8 @@ def request(call):
     body = None if fields is None else {
         MEMBERS.get(name, name): [dict(zip(PAIRS[name], pair)) for pair in call[name]] if name in PAIRS else call[name]
         for name in fields if name in call}
+    for line in body["lines"] if "prices" in call else ():
+        line["unit_price"] = call["prices"].get(line["sku"], 0)
     if op == "sale_put":
         body = call["definition"]
     elif op in EVENTS:

@@ -25,7 +25,8 @@ Fields of a call, by op (what HTTP needs and checkers ask, nothing more):
     exchange     order, lines, user, waive, restock dispute         order, payment, total, as_of, currency, reason
     count        sku, counted, unshipped, and sold or etag (from a read_sku that has with_etag)
 
-`place` and `pay` may have extras too. Every write has a key, and perhaps repeat_of (id of the call whose key it is).
+`place` and `pay` may have extras too, and a cart may have prices {sku: unit price}.
+Every write has a key, and perhaps repeat_of (id of the call whose key it is).
 An `exchange` and a `dispute` also have format (the data format in force). An `exchange` has buyer if that user sends it with a token.
 A `progress` is a payment.pending or payment.failed event, and a `dispute` a payment.refunded event.
 

@@ -25,6 +25,7 @@ import threading
 import time
 
 import collect
+import workload_carts
 import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
 from history import UNKNOWN_SKU
@@ -51,6 +52,9 @@ MIXES = {
 MIXES["mixed"] = {name: sum(m.get(name, 0) for m in MIXES.values()) for mix in list(MIXES.values()) for name in mix}
 # Not a part of "mixed", because nobody but the warehouse may change the stock (workload_warehouse.py).
 MIXES["warehouse"] = {"buy": 1}
+# Nor is this one, because it needs data format 8 (workload_carts.py).
+MIXES["carts"] = {"place_cart": 8, "place_short": 2, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "adjust": 1,
+                  "read_strong": 1, "read_order": 1}
 KINDS = tuple(MIXES)
 
 
@@ -122,6 +126,8 @@ class Workload:
         if "shop" in MIXES[self.options.kind] and (data_format := workload_shop.read_format(self.cluster)) >= 5:
             self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms, data_format)
             self.shop.prepare(client.must, {**far, **short})
+        if self.options.kind == "carts":
+            workload_carts.prepare(self.cluster, client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
         client.caller.close()
         return self.warehouse.prepare(self.cluster.stage) if self.warehouse else []
 
@@ -167,6 +173,7 @@ class Workload:
         left = self.tally["unknown"] + len(self.history.open)
         if not left and not self.may_hold:
             sales = (*SHORT_SALES, workload_shop.SALE) if self.shop else SHORT_SALES
+            sales += (workload_carts.SALE,) if self.options.kind == "carts" else ()
             collect.wait_for_deadlines(self.cluster, sales, max(10.0, end - time.monotonic()))
         self.history.note(f"settled: {left} calls without an answer", unsettled=left)
         return left
@@ -249,7 +256,7 @@ class Client:
             self.w.order_skus[order["id"]] = call["lines"][0][0]
             with self.w.lock:
                 self.w.orders.append(order)
-                if call["sale"] in (*SHORT_SALES, workload_shop.SALE) and self.random.random() < 0.3:
+                if call["sale"] in (*SHORT_SALES, workload_shop.SALE, workload_carts.SALE) and self.random.random() < 0.3:
                     self.w.late.append((time.monotonic() + self.w.options.payment_timeout_ms / 1000 * 1.2, order))
         if self.clerk and a.kind == OK:
             self.clerk.learn(call, a.fields)
@@ -316,6 +323,9 @@ class Client:
     def _place_many(self):
         most = self.random.choice((1, 2, 4, 16))
         return "place", {"sale": SALE_LONG, "user": self._user(), "lines": self._lines(most, 3)}
+
+    def _place_cart(self):
+        return "place", workload_carts.draw_cart(self.random, self.w.skus, self._user())
 
     def _place_short(self):
         return "place", {"sale": self.random.choice(SHORT_SALES), "user": self._user(), "lines": self._lines(3, 2)}

@@ -26,7 +26,8 @@ endforeach
 # Today's programs pass these scenarios. In those marked true, the tool must find a fault of release 0.5.0.
 foreach incident, finds : {
   'hosts-restored-from-snapshots': true, 'follower-restored-from-a-snapshot': false, 'leader-cut-off-from-the-database': true,
-  'all-disks-stall': true, 'log-collector-stuck': true, 'processes-throttled': false, 'warehouse-counts-in-the-rush': true}
+  'all-disks-stall': true, 'log-collector-stuck': true, 'processes-throttled': false, 'warehouse-counts-in-the-rush': true,
+  'carts-share-stock-with-drops': false}
   foreach old_release : finds ? [[], ['ebd44226']] : [[]]
     test('-'.join(['chaos', incident] + old_release), find_program('/usr/bin/python3'),
       args: [files('surroundings.py'), meson.project_build_root(), incident, old_release],

@@ -10,7 +10,7 @@ must be is a dict of the fields of a return (history.py); what it changes is a l
 and undone as one. Nothing is ever changed otherwise.
 
 Left out, refused by sale_put here so that nobody relies on it: strikes, denials, ratios of eligibility, windows
-that open or close during a run.
+that open or close during a run. A cart of a catalogue sale can only be paid, cancelled and refunded as a whole.
 """
 import calendar
 import collections
@@ -53,12 +53,15 @@ class Sale:
         self.timeout_ms = d.get("payment_timeout_ms", 900_000)
         self.pending_timeout_ms = d.get("pending_payment_timeout_ms", 0)
         self.late = d.get("late_payment", "accept_if_available")
-        self.orders_max = d.get("orders_per_user_max", 1)
+        self.is_catalogue = d.get("catalogue", False)
+        self.orders_max = d.get("orders_per_user_max", float("inf") if self.is_catalogue else 1)
         self.units_max = d.get("units_per_user_max", 0)
         self.rights_needed = d.get("eligibility_required", False)
         self.rights_max = d.get("eligibility_limit", 0)
         self.offers = {o["sku"]: Offer(o["unit_price"], o.get("units_per_order_max", 1_000_000),
-                                       o.get("oversell_allowance", 0)) for o in d["offers"]}
+                                       o.get("oversell_allowance", 0)) for o in d.get("offers", ())}
+        if self.is_catalogue:
+            self.offers = collections.defaultdict(lambda: Offer(0, 1_000_000, 0))
 
     def price(self, items):
         return sum(self.offers[sku].price * n for sku, n in items)
@@ -230,7 +233,7 @@ class Model:
         if sale is None:
             return self._answer("NOT_FOUND", subject="sale")
         for number, (sku, _) in enumerate(lines, 1):
-            if not self.knows(sku) or sku not in sale.offers:
+            if not self.knows(sku) or not (sale.is_catalogue or sku in sale.offers):
                 return self._answer("NOT_FOUND", subject="sku", line=number)
         first = lines[0][0]
         state = self.states[call["sale"]]
@@ -247,7 +250,8 @@ class Model:
         if refusal := self._short(sale, wanted):
             return refusal
         items = tuple((sku, n) for sku, n, _ in wanted)
-        amount = sale.price(items) + total(extras_of(call))
+        stated = sum(call.get("prices", {}).get(sku, 0) * n for sku, n in items)
+        amount = (stated if sale.is_catalogue else sale.price(items)) + total(extras_of(call))
         if amount < 0:
             return self._answer("TOTAL_BELOW_ZERO", sku=first, amount=amount)
         pay_by = said["created_ms"] + sale.timeout_ms if "created_ms" in said else None

@@ -36,7 +36,7 @@ def partition(op, fields):
 def _left_out(calls):
     """The SKUs of sales that offer a SKU with parts, those parts, and the orders of these sales."""
     parts = {c.get("sku"): c.get("parts") for c in calls if c.get("parts")}
-    offers = [{o["sku"] for o in c.get("definition")["offers"]} for c in calls if c.op == "sale_put"]
+    offers = [{o["sku"] for o in c.get("definition").get("offers", ())} for c in calls if c.op == "sale_put"]
     names = {part for of in parts.values() for part, _ in of}.union(*(skus for skus in offers if skus & parts.keys()))
     return names | {c.said("order") for c in calls if c.said("order") and (c.op == "exchange" or c.get("lines")[0][0] in names)}
 

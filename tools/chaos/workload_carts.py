@@ -1,0 +1,27 @@
+"""The carts of a catalogue sale. They share their SKUs with the other sales of workload.py, which also pays and ends them."""
+import random
+from typing import Any
+
+from workload_shop import read_format
+
+SALE = "catalogue"
+FORMAT = 8
+
+
+def prepare(cluster: Any, client: Any, definition: dict[str, Any]) -> None:
+    if read_format(cluster) < FORMAT:
+        cluster.ctl("cluster", "format", "raise", "--to", str(FORMAT), "--confirm", str(FORMAT))
+    client.must("sale_put", sale=SALE, definition={**definition, "catalogue": True})
+
+
+def draw_cart(chance: random.Random, skus: list[str], user: str) -> dict[str, Any]:
+    """Most carts are short, and half belong to one user. All have prices: the checkers expect an event and a stored answer
+    for each payment, and a refused confirmation of 0 leaves neither."""
+    count = chance.randint(1, chance.choice((1, 3, 3, 10, 10, 100)))
+    chosen = chance.choices(skus, k=count)
+    return {
+        "sale": SALE,
+        "user": chance.choice((user, "guest")),
+        "lines": [[sku, chance.randint(1, 2)] for sku in chosen],
+        "prices": {sku: chance.randint(1, 5000) for sku in chosen},
+    }
