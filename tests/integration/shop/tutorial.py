@@ -5,7 +5,7 @@
 
 A code block marked `sh` holds commands, and a `text` or `json` block directly after it holds their output. Each page runs
 in one shell on a terminal. Both use the same cluster, as they do for a reader who follows the README and then the tutorial.
-The first examples of the guides that no other test reads then run on that cluster too.
+The first examples of the guides that no other test reads then run on that cluster too, and the whole of catalogue.md.
 
 Only the commands in INSTALLATION are left out. The cluster that ./tools/demo would leave running is started from BUILD,
 without the simulated sales; sale_kill.py covers the one in which the leader is killed.
@@ -23,6 +23,7 @@ from demo_cluster import DEMO, ENVIRONMENT, ctl, demo
 
 BUILD = harness.build()
 README, TUTORIAL = harness.ROOT / "README.md", harness.ROOT / "docs/start.md"
+CATALOGUE = harness.ROOT / "docs/guides/catalogue.md"
 INSTALLATION = {"./tools/demo", "./integrations/demo", "./tools/test", "./tools/package", "sudo apt install ./holdfast_*.deb",
                 "sudo holdfastctl setup"}
 ENTER_DEMO = ". .demo/env; PATH=$PWD/build-demo/tools/ctl:$PATH\n"
@@ -153,6 +154,7 @@ def test_commands():
         follow(TUTORIAL, steps, folder)
         follow_guides(folder)
         check_checkout_settings(folder)
+        run_steps(CATALOGUE, read_steps(CATALOGUE.read_text()), folder, ENTER_DEMO)
         run_steps(TUTORIAL, [stop], folder, ENTER_DEMO)
 
 
