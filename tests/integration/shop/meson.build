@@ -75,6 +75,9 @@ test('bench-https', find_program('python3'), args: [files('bench_https.py'), mes
 test('tutorial', find_program('python3'), args: [files('tutorial.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'main', timeout: 180)
 
+test('catalogue-year', find_program('python3'), args: [files('catalogue_year.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'chaos', timeout: 600)
+
 test('shop-system', find_program('python3'), args: [files('shop_system.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 

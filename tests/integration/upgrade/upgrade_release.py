@@ -12,6 +12,7 @@ import pathlib
 import sys
 
 import harness  # noqa: F401
+from clients.cart_shop import CartShop
 from cluster import Load
 from clusters.earlier import earlier_cluster, replace_gateway
 from earlier_build import PROGRAMS, build_of
@@ -104,6 +105,14 @@ def expect_past_sale_to_work(shop: Orders, data_format: int) -> None:
     shop.exchange("later-giver", {"user_id": "friend"})
 
 
+def expect_catalogue_to_sell_old_skus(shop: Orders) -> None:
+    shop.cluster.ctl("sale", "put", "all-year", "--catalogue", "--currency", "EUR")
+    shop.cluster.ctl("sku", "adjust", "small", "+20")
+    carts = CartShop(shop.stage, "all-year", "cart")
+    carts.confirm(carts.reserve("guest", ["large"] + ["small"] * 20))
+    assert carts.sold == {"large": 1, "small": 20}
+
+
 def read_views(shop: Orders, data_format: int) -> dict[str, dict]:
     return {path: view for brought in range(5, data_format + 1)
             for path, view in BROUGHT[brought].views(shop.cluster, OLD_PART).items()}
@@ -166,6 +175,7 @@ def main() -> None:
             assert after == before, [(view, after[path]) for path, view in before.items() if view != after[path]]
             expect_hold_to_continue(shop)
             expect_past_sale_to_work(shop, data_format)
+            expect_catalogue_to_sell_old_skus(shop)
         load.check()
         c.check_digests()
         shop.audit()

@@ -1,0 +1,110 @@
+#!/usr/bin/env python3
+"""A shop with 100,000 SKUs sells ten times orders-max in carts, on three nodes with PostgreSQL and a short retention. Meanwhile
+an ERP counts, a drop with a waiting line shares a SKU, and the leader is killed.
+
+Usage: catalogue_year.py BUILD
+"""
+import collections
+import concurrent.futures
+import itertools
+import pathlib
+import time
+
+import harness
+from clients.cart_shop import CartShop, post
+from clusters.persisting import cluster_with_postgres, wait_persisted
+from skips import require_postgres
+
+SKUS = [f"sku-{n}" for n in range(100000)]
+POPULAR = SKUS[1:100]  # The ERP counts these, and they sell out.
+SHARED = SKUS[0]
+UNITS = 50
+ORDERS_MAX = 1000
+THREADS = 8
+FANS = 20
+# No table has room for much more than a tenth of the run. The retention must outlast the retries after the leader's death.
+OPTIONS = ("--shards", "4", "--orders-max", str(ORDERS_MAX), "--users-max", "1000", "--eligibilities-max", "1000",
+           "--idempotency-retention", "12s")
+
+
+def sell(shop):
+    while shop.placed < 10 * ORDERS_MAX / THREADS:
+        skus = shop.random.sample(SKUS[1:1000] if shop.placed % 2 else SKUS, shop.random.randint(1, 9))
+        skus.append(SHARED if shop.random.random() < 0.05 else shop.random.choice(SKUS[1:200]))
+        order = shop.reserve(shop.random.choice(("guest", f"{shop.name}-{shop.placed}")), skus)
+        if order is not None:
+            (shop.confirm if shop.random.random() < 0.8 else shop.release)(order)
+
+
+def count_while(stage, is_selling):
+    """All sold units have been shipped, and none is lost, so no count may change anything."""
+    for turn in itertools.takewhile(lambda _: is_selling(), itertools.count()):
+        items = post(stage, "/v1/stock/lookups", {"skus": POPULAR}).json["items"]
+        time.sleep(0.5)
+        counts = [{"key": f"count-{turn}-{i['id']}", "sku": i["id"], "counted": UNITS - i["sold"], "unshipped": 0,
+                   "sold": i["sold"]} for i in items]
+        for result in post(stage, "/v1/stock/counts", {"counts": counts}).json.get("results", ()):
+            assert result.get("change") == 0 or result["status"] in (503, 504), result
+
+
+def open_shop(cluster):
+    stock = pathlib.Path(cluster.path("stock.csv"))
+    stock.write_text("sku,received\n" + "".join(f"{sku},{UNITS}\n" for sku in SKUS))
+    cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
+    cluster.ctl("sku", "import", stock, timeout=300)
+    cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
+    cluster.stage.put_sale("drop", [SHARED], allocation="line")
+
+
+def check_stock(cluster, sold):
+    skus = cluster.ctl_json("sku", "list", "--all", timeout=300)
+    assert len(skus) == len(SKUS) and sold[SHARED] == UNITS - FANS
+    for sku in skus:
+        reserved = FANS if sku["id"] == SHARED else 0
+        assert (sku["sold"], sku["reserved"], sku["received"]) == (sold[sku["id"]], reserved, UNITS), sku
+        assert sku["available"] >= 0, sku
+
+
+def test_year():
+    with cluster_with_postgres(harness.build(), *OPTIONS, nodes=3) as (cluster, server, url):
+        open_shop(cluster)
+        stage = cluster.stage
+        first, *shops = (CartShop(stage, "shop", f"till{n}") for n in range(THREADS + 1))
+        old = first.reserve("old-customer", SKUS[-100:])
+        first.confirm(old)
+        hoard = first.reserve("guest", [SHARED] * UNITS)
+        for fan in range(FANS):
+            stage.expect(201, "POST", "/v1/sales/drop/entries", {"sku": SHARED, "quantity": 1}, who=f"user:fan-{fan}")
+
+        def wait_for_carts(count):
+            cluster.wait(f"{count} carts", lambda: sum(s.placed for s in shops) >= count or any(w.done() for w in work), 300)
+
+        with concurrent.futures.ThreadPoolExecutor(THREADS + 1) as pool:
+            work = [pool.submit(sell, shop) for shop in shops]
+            counting = pool.submit(count_while, stage, lambda: not all(w.done() for w in work))
+            wait_for_carts(ORDERS_MAX // 2)
+            first.release(hoard)
+            wait_for_carts(2.3 * ORDERS_MAX)
+            leader = cluster.leader()
+            leader.kill()
+            wait_for_carts(4 * ORDERS_MAX)
+            leader.start()
+            refund = post(stage, f"/v1/orders/{old['order_id']}/refund",
+                          {"lines": [{"sku": SKUS[-1], "quantity": 1}], "restock": True}, "return")
+            assert refund.status == 200, refund.body
+            first.sold[SKUS[-1]] -= 1
+            wait_for_carts(7 * ORDERS_MAX)
+            cluster.ctl("user", "erase", "old-customer", "--postgres-url", url, "--yes", timeout=300)
+            for future in (*work, counting):
+                future.result()
+
+        wait_persisted(cluster)
+        check_stock(cluster, sum((shop.sold for shop in (first, *shops)), collections.Counter()))
+        assert server.sql("SELECT count(*), count(*) FILTER (WHERE user_id = 'old-customer') FROM holdfast.orders"
+                          " WHERE sale_id = 'shop'", url) == f"{10 * ORDERS_MAX + 2}|0"
+        cluster.ctl("audit", "--postgres-url", url, timeout=300)
+
+
+if __name__ == "__main__":
+    require_postgres()
+    harness.run_tests(globals())
