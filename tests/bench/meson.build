@@ -18,7 +18,7 @@ benches += executable('http_load', 'http_load.c', 'load_connection.c', dependenc
 
 # Each command of docs/reference/benchmarks.md. One part: tests/bench/short_runs.py BUILD peers
 benchmarked = [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, benches]
-foreach part : ['path', 'peers', 'orders', 'everything', 'crowd', 'waiting', 'database', 'programs']
+foreach part : ['path', 'carts', 'peers', 'orders', 'everything', 'crowd', 'waiting', 'database', 'programs']
   test('bench-' + part, find_program('python3'), args: [files('short_runs.py'), meson.project_build_root(), part],
     depends: benchmarked, suite: 'bench', timeout: 300)
 endforeach

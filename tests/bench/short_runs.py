@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A moment of each command that docs/reference/benchmarks.md names: the figures mean nothing, but the commands work.
 
-Usage: short_runs.py BUILD PART     PART: path, peers, orders, everything, crowd, waiting, database, programs or page
+Usage: short_runs.py BUILD PART     PART: path, carts, peers, orders, everything, crowd, waiting, database, programs or page
 
 page: the page names no command that is missing here. Programs that are not installed are a failure: tools/setup bench
 installs them.
@@ -32,6 +32,7 @@ RUNS = {
     "path": {"tests/bench/whole_path.py --out results.json": PATH + "--out EMPTY/results.json",
              "tests/bench/whole_path.py order refusal": PATH + "refusal",
              "tests/bench/whole_path.py --than OTHER-BUILD": PATH + "--than BUILD refusal batch"},
+    "carts": {"tests/bench/carts.py build-demo": "tests/bench/carts.py BUILD --short"},
     "peers": {"tests/bench/measure.py peers": MEASURE + "peers"},
     "orders": {"tests/bench/measure.py encryption": MEASURE + "encryption",
                "tests/bench/measure.py rush": MEASURE + "rush",
