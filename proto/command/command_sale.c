@@ -5,10 +5,10 @@
  *     format 2   u8 bits, not 0, and the fields of these bits, lowest first
  *     format 3   u8 0, u32 bits, and the fields likewise; only when a bit beyond the first 8 is used
  *     format 5   one more bit, and a u64 that is not 0, for each of SALE_LATER_OPTIONS that is used */
+#include "proto/command/catalogue.h"
 #include "proto/command/codec.h"
 #include "proto/command/command_internal.h"
 #include "proto/format.h"
-#include "proto/record/catalogue.h"
 
 enum {
     SALE_BIT_DRAFT = 1,

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "proto/record/catalogue.h"
+#include "proto/command/catalogue.h"
 #include "proto/record/currency.h"
 #include "proto/record/sale_definition.h"
 #include "proto/record/sale_options.h"

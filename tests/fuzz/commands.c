@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "proto/command/catalogue.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "proto/record/audit.h"
-#include "proto/record/catalogue.h"
 #include "proto/record/order_id.h"
 
 #define T(literal) STR_LITERAL(literal)

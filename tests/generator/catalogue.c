@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/command/catalogue.h"
 #include "proto/format_rules.h"
-#include "proto/record/catalogue.h"
 #include "tests/generator/internal.h"
 
 #define KIT_EVERY   (SKU_PARTS_MAX + 1) /* SKUs of the shelf */

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/record/catalogue.h"
+#include "proto/command/catalogue.h"
 #include "proto/record/order_id.h"
 
 static uint64_t version_option(const struct scenario *s)

@@ -13,8 +13,8 @@
 #include "base/check.h"
 #include "engine/engine.h"
 #include "engine/views.h"
+#include "proto/command/catalogue.h"
 #include "proto/format.h"
-#include "proto/record/catalogue.h"
 #include "tests/unit/engine/apply.h"
 
 #define EVENTS_MAX       700000

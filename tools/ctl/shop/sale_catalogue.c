@@ -2,7 +2,7 @@
 #include "tools/ctl/shop/sale_catalogue.h"
 
 #include "base/check.h"
-#include "proto/record/catalogue.h"
+#include "proto/command/catalogue.h"
 
 #define OWN_SKU "To keep units for a drop, give it a SKU that your back end never puts in a cart"
 

@@ -1,4 +1,4 @@
-#include "proto/record/catalogue.h"
+#include "proto/command/catalogue.h"
 
 #include <string.h>
 
