@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "proto/command/batch.h"
+#include "proto/command/catalogue.h"
 #include "proto/command/command.h"
 #include "proto/command/reply.h"
 #include "proto/format.h"
@@ -272,10 +273,28 @@ static void test_sale_later_options(void **state)
 #define CHECK_ROW(kind, member, flag, heading, format, min, max, about)                            \
     c = command_sample(COMMAND_SALE_PUT);                                                          \
     c.sale_put.member = min;                                                                       \
-    assert_int_equal(command_encode(&c, data, sizeof data), plain + 5 + 8);                        \
+    assert_int_equal(command_encode(&c, data, sizeof data),                                        \
+                     c.sale_put.catalogue ? 0 : plain + 5 + 8);                                    \
     assert_int_equal(command_format(&c), format);
     SALE_LATER_OPTIONS(CHECK_ROW)
 #undef CHECK_ROW
+}
+
+static void test_catalogue(void **state)
+{
+    (void)state;
+    uint8_t data[COMMAND_SIZE_MAX];
+    struct command c = {.kind = COMMAND_SALE_PUT,
+                        .sale_put = {.id = STR_LITERAL("shop"),
+                                     .catalogue = true,
+                                     .currency = "EUR",
+                                     .closes_ms = CATALOGUE_CLOSES_MS,
+                                     .payment_timeout_ms = 1,
+                                     .orders_per_user_max = CATALOGUE_ORDERS_PER_USER}};
+    assert_true(decodes_to_itself(data, command_encode(&c, data, sizeof data)));
+    c.sale_put.strikes_max = 1;
+    assert_string_equal(catalogue_foreign_option(&c.sale_put), "strikes_max");
+    assert_int_equal(command_encode(&c, data, sizeof data), 0);
 }
 
 /* It stands before the rest, with or without what else does, and changes nothing in the body. */
@@ -685,6 +704,7 @@ int main(void)
         cmocka_unit_test(test_claims_survive),
         cmocka_unit_test(test_sale_bits),
         cmocka_unit_test(test_sale_later_options),
+        cmocka_unit_test(test_catalogue),
         cmocka_unit_test(test_author),
         cmocka_unit_test(test_newer_fields),
         cmocka_unit_test(test_mutations),
