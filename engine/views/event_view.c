@@ -96,11 +96,27 @@ static void view_details(const struct engine *e, uint64_t sequence, struct order
     out->exchanges_closed = false;
 }
 
+/* Clears all but the arrays of order lines, which are most of the view. */
+static void clear_view(struct event_view *out)
+{
+    enum {
+        ARRAYS_BEGIN = offsetof(struct event_view, refund.quantity),
+        ARRAYS_END =
+            offsetof(struct event_view, refund.total_quantity) + sizeof out->refund.total_quantity,
+        LINES_BEGIN = offsetof(struct event_view, order.lines),
+    };
+    _Static_assert(ARRAYS_END - ARRAYS_BEGIN == 2 * sizeof out->refund.quantity &&
+                       LINES_BEGIN + sizeof out->order.lines == sizeof *out,
+                   "no other member is left out");
+    memset(out, 0, ARRAYS_BEGIN);
+    memset((char *)out + ARRAYS_END, 0, LINES_BEGIN - ARRAYS_END);
+}
+
 static void view_event(const struct engine *e, uint64_t sequence, struct event_view *out)
 {
     uint32_t slot = event_slot(e, sequence);
     const struct event *v = event_at(e, slot);
-    memset(out, 0, sizeof *out);
+    clear_view(out);
     out->sequence = sequence;
     out->index = v->index;
     out->time_ms = v->time_ms;
@@ -161,6 +177,10 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
         view_refund(e, sequence, out);
     } else {
         out->payment = text_get(e, v->text);
+        for (uint32_t i = 0; i < out->order.lines_count; i++) {
+            out->refund.quantity[i] = 0;
+            out->refund.total_quantity[i] = 0;
+        }
     }
     if (out->kind == EVENT_PAYMENT_REJECTED) {
         out->reason = returnable_reason(v->result);

@@ -164,7 +164,7 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
 {
     const struct order *o = order_at(e, slot);
     const struct member *m = member_at(e, o->member);
-    memset(out, 0, sizeof *out);
+    memset(out, 0, ORDER_VIEW_SIZE(0));
     out->id = o->id;
     out->version = order_version(e, slot);
     out->sale = sale_id(sale_at(e, m->sale));

@@ -91,7 +91,17 @@ void compare_events(struct run *r)
                    "event");
             EXPECT(r, v->amount == x->amount && strcmp(v->currency, x->currency) == 0, "event");
             EXPECT(r, v->restocked == x->restocked, "event");
-            EXPECT(r, memcmp(&v->refund, &x->refund, sizeof v->refund) == 0, "event");
+            EXPECT(r,
+                   v->refund.amount == x->refund.amount &&
+                       v->refund.total_amount == x->refund.total_amount &&
+                       v->refund.goodwill == x->refund.goodwill,
+                   "event");
+            for (uint32_t line = 0; line < v->order.lines_count; line++) {
+                EXPECT(r,
+                       v->refund.quantity[line] == x->refund.quantity[line] &&
+                           v->refund.total_quantity[line] == x->refund.total_quantity[line],
+                       "event");
+            }
             EXPECT(r, str_equal(v->payment, str_from(x->payment)), "event");
             EXPECT(r,
                    str_equal(v->by, str_from(x->by_key        ? "test"
