@@ -35,12 +35,14 @@ enum column {
     " length(convert_to(e ->> 'label', 'UTF8')), e ->> 'label'), '' ORDER BY n)"                   \
     " FROM jsonb_array_elements(x.fields -> 'extras') WITH ORDINALITY AS y(e, n)) END"
 
-/* The units that left the stock with the last refund of a refunded order. One that was paid too late had none. */
+/* The units that left the stock with the last refund of a refunded order, as an object by SKU. One that was paid too late had
+ * none. OFFSET 0: once for each order. */
 #define CONSUMED_SQL(outcome)                                                                      \
-    "CASE WHEN o.status = 'refunded' AND " outcome " IS DISTINCT FROM 'refund_due' THEN"           \
-    " (SELECT u ->> 'quantity' FROM (SELECT * FROM holdfast.refunds WHERE order_id = o.id"         \
-    " ORDER BY sequence DESC LIMIT 1) r, jsonb_array_elements(r.units) u"                          \
-    " WHERE NOT r.restocked AND u ->> 'sku' = l.sku) END"
+    " LEFT JOIN LATERAL (SELECT CASE WHEN o.status = 'refunded' AND " outcome                      \
+    " IS DISTINCT FROM 'refund_due' THEN (SELECT jsonb_object_agg(u ->> 'sku', u -> 'quantity')"   \
+    " FROM (SELECT * FROM holdfast.refunds WHERE order_id = o.id ORDER BY sequence DESC LIMIT 1) " \
+    "r,"                                                                                           \
+    " jsonb_array_elements(r.units) u WHERE NOT r.restocked) END AS units OFFSET 0) c ON true"
 
 /* A list does not join the payments. */
 #define OUTCOME_SQL                                                                                \
@@ -75,17 +77,19 @@ static void put_order_query(const struct archive_question *q, const char *id, st
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %u), 1, 0, 0,",
                  q->shard);
-    put_fields("p.payment_id", q->with_consumed ? CONSUMED_SQL("p.outcome") : "0", sql);
+    put_fields("p.payment_id", q->with_consumed ? "c.units ->> l.sku" : "0", sql);
     text_appendf(sql,
                  " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %u) o"
                  " ON true" FIELDS_SQL
-                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = %s"
-                 " AND shard = %u) l ON l.order_id = o.id"
                  " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
                  " AND shard = %u AND outcome IN ('paid', 'refund_due')"
                  " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
-                 " ON true ORDER BY o.id DESC, l.line",
-                 id, q->shard, id, q->shard, id, q->shard);
+                 " ON true%s"
+                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = %s"
+                 " AND shard = %u) l ON l.order_id = o.id"
+                 " ORDER BY o.id DESC, l.line",
+                 id, q->shard, id, q->shard, q->with_consumed ? CONSUMED_SQL("p.outcome") : "", id,
+                 q->shard);
 }
 
 /* Planning the query costs several times as much as running it, so the session keeps a plan for each shard. */
@@ -182,6 +186,42 @@ static uint32_t window_rows(const struct archive_question *q)
                                               : q->limit;
 }
 
+/* The order lines of a page, and one more if it must end early. Only the first of an order has the order's fields, so that a
+ * long cart costs little more than its order lines. */
+static void put_page_rows(const struct archive_question *q, struct text *sql)
+{
+    const struct order_filter *f = &q->filter;
+    text_appendf(sql, "SELECT o.*, y.*, CASE WHEN y.line = 1 THEN to_jsonb(o) END AS fields"
+                      " FROM (SELECT * FROM w WHERE true");
+    if (f->statuses != 0) {
+        const char *before = " AND status IN (";
+        for (unsigned s = ORDER_PENDING_PAYMENT; s <= ORDER_REFUNDED; s++) {
+            if ((f->statuses >> s & 1) != 0) {
+                text_appendf(sql, "%s'%s'", before, order_status_name((enum order_status)s));
+                before = ", ";
+            }
+        }
+        text_appendf(sql, ")");
+    }
+    if (f->from_ms != 0) {
+        put_time(sql, "created_at", ">=", f->from_ms);
+    }
+    if (f->to_ms != 0) {
+        put_time(sql, "created_at", "<", f->to_ms);
+    }
+    text_appendf(sql,
+                 " ORDER BY id DESC LIMIT %u) o%s"
+                 " LEFT JOIN LATERAL (SELECT l.line, l AS order_line, %s AS consumed"
+                 " FROM holdfast.order_lines l WHERE l.order_id = o.id AND l.shard = o.shard",
+                 q->limit, q->with_consumed ? CONSUMED_SQL(OUTCOME_SQL) : "",
+                 q->with_consumed ? "c.units ->> l.sku" : "0");
+    if (f->user.len > 0) {
+        text_appendf(sql, " AND l.shard = %u", q->shard);
+    }
+    text_appendf(sql, " OFFSET 0) y ON true ORDER BY o.id DESC, y.line LIMIT %d",
+                 ORDER_PAGE_LINES_MAX + 1);
+}
+
 /* Orders are as old as their ids are low: the window is the last one when it ends before the time that is asked
  * for. */
 static void put_list_query(const struct archive_question *q, struct text *sql)
@@ -211,33 +251,12 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
         text_appendf(sql, ", (SELECT 0");
     }
     text_appendf(sql, "),");
-    put_fields("NULL", q->with_consumed ? CONSUMED_SQL(OUTCOME_SQL) : "0", sql);
-    text_appendf(sql, " LEFT JOIN (SELECT * FROM w WHERE true");
-    if (f->statuses != 0) {
-        const char *before = " AND status IN (";
-        for (unsigned s = ORDER_PENDING_PAYMENT; s <= ORDER_REFUNDED; s++) {
-            if ((f->statuses >> s & 1) != 0) {
-                text_appendf(sql, "%s'%s'", before, order_status_name((enum order_status)s));
-                before = ", ";
-            }
-        }
-        text_appendf(sql, ")");
-    }
-    if (f->from_ms != 0) {
-        put_time(sql, "created_at", ">=", f->from_ms);
-    }
-    if (f->to_ms != 0) {
-        put_time(sql, "created_at", "<", f->to_ms);
-    }
+    put_fields("NULL", "o.consumed", sql);
+    text_appendf(sql, " LEFT JOIN (");
+    put_page_rows(q, sql);
     text_appendf(sql,
-                 " ORDER BY id DESC LIMIT %u) o ON true" FIELDS_SQL
-                 " LEFT JOIN holdfast.order_lines l"
-                 " ON l.order_id = o.id AND l.shard = o.shard",
-                 q->limit);
-    if (f->user.len > 0) {
-        text_appendf(sql, " AND l.shard = %u", q->shard);
-    }
-    text_appendf(sql, " ORDER BY o.id DESC, l.line LIMIT %d", ORDER_PAGE_LINES_MAX + 1);
+                 ") o ON true, LATERAL (SELECT o.fields) x, LATERAL (SELECT (o.order_line).*) l"
+                 " ORDER BY o.id DESC, l.line");
 }
 
 /* The settings end with the query, so they do no harm behind a pooler that gives the session to others.

@@ -157,6 +157,7 @@ def test_upkeep_while_selling():
             check_webhook(c, url)
             assert c.ctl_json("order", "refund", order)["refunded_now"] == 1010000 - 9900
             wait_until_archived()
+            assert c.ctl_json("order", "list", "--user", "alice") == [c.ctl_json("order", "get", order)]
             c.ctl("order", "refund", order, "--line", f"{SKUS[99]}=2", "--restock", "--amount", "0")
             assert [c.ctl_json("sku", "get", sku)["available"] for sku in SKUS[97:]] == [99998, 99999, 100000]
             c.ctl("audit", *database)
