@@ -243,15 +243,20 @@ static void say_unknown(struct ctl *ctl, struct str key)
     }
 }
 
+static enum ctl_exit refuse_too_many_lines(const struct ctl *ctl)
+{
+    return ctl_usage(ctl,
+                     "--line is given too many times (at most %d); only a catalogue sale allows %d",
+                     OFFERED_LINES_MAX, ORDER_LINES_MAX);
+}
+
 /* Explains a command that is unsupported because the cluster cannot have catalogue sales. CTL_OK: it needs none. */
 static enum ctl_exit explain_no_catalogues(struct ctl *ctl, const struct command *command)
 {
     const struct command_line *lines = NULL;
     uint32_t count = command_lines(command, &lines);
     if (count > OFFERED_LINES_MAX) {
-        return ctl_usage(ctl,
-                         "--line is given too many times: at most %d, except in a catalogue sale",
-                         OFFERED_LINES_MAX);
+        return refuse_too_many_lines(ctl);
     }
     if (command_lines_need_catalogue(lines, count)) {
         return ctl_usage(ctl, "only a catalogue sale accepts --price");
@@ -372,6 +377,9 @@ enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct
     enum ctl_exit rv = ctl_submit_quietly(ctl, command, reply);
     if (rv != CTL_OK) {
         return rv;
+    }
+    if (reply->result == RESULT_INVALID && reply->detail == INVALID_TOO_MANY_LINES) {
+        return refuse_too_many_lines(ctl);
     }
     if (reply->result != RESULT_OK && reply->result != handled) {
         ctl_refused(ctl, reply, command);
