@@ -107,6 +107,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(list_skus, engine_list_skus(e, &cursor, out.skus, PAGE)) \
     VALUE(list_sales, engine_list_sales(e, &cursor, out.sales, PAGE)) \
     VALUE(list_unclosed_sales, engine_list_unclosed_sales(e, &cursor, out.sales, PAGE)) \
+    VALUE(list_open_catalogues, engine_list_open_catalogues(e, &cursor, out.sales, PAGE)) \
     VALUE(list_leases, engine_list_leases(e, &cursor, out.leases, PAGE)) \
     VALUE(list_denials, engine_list_denials(e, &cursor, out.denials, PAGE)) \
     VALUE(list_returns, engine_list_returns(e, &cursor, out.returns, PAGE)) \

@@ -458,7 +458,8 @@ class Losses(unittest.TestCase):
         self.exchange(paid[0], "--line=A", f"--line={ODD}", f"--price={ODD}=700")
         self.exchange(paid[1], "--line=C", "--price=C=2000", "--waive-difference")
         # Beside an order line that stays, a waiver lowers the other prices and rounds them.
-        self.exchange(paid[2], "--line=A", "--line=C=3", "--price=C=900", f"--line={ODD}=4", f"--price={ODD}=77", "--waive-difference")
+        self.exchange(paid[2], "--line=A", "--line=C=3", "--price=C=900", f"--line={ODD}=4", f"--price={ODD}=77",
+                      "--waive-difference")
         self.exchange(paid[3], "--line=A", "--line=B=2", "--line=C", "--price=C=1000", "--waive-difference")
         self.cluster.ctl("order", "refund", paid[4], "--line=B")
         self.exchange(paid[4], "--line=B", "--price=B=400")
