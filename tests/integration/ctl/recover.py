@@ -554,6 +554,32 @@ def test_without_a_database(shop):
         assert host.available() == UNITS - 3
 
 
+def test_carts_return_from_the_log(shop):
+    """The database is lost too, and its dump is older than the catalogue."""
+    host = shop.set_up()
+    export = host.export("export")
+    skus = [f"sku-{i}" for i in range(20)]
+    with host.running():
+        host.copy_backup("first")
+        host.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        host.ctl("sku", "import", "-", "--yes", stdin="sku,stock\n" + "".join(f"{sku},5\n" for sku in ("A", *skus)))
+        host.ctl("sale", "put", "s", "--catalogue", "--currency", "EUR")
+        order = host.ctl_json("order", "place", "s", "--user", "guest", *(f"--line={sku}" for sku in skus),
+                              *(f"--price={sku}={100 + i}" for i, sku in enumerate(skus)))["id"]
+        host.ctl("order", "pay", order)
+        host.ctl("order", "refund", order, "--line", skus[-1])
+        before = host.ctl_json("order", "get", order)
+        backup = host.copy_backup("copy")
+    host.replace(export)
+    shop.lose_database()
+    host.recover(backup)
+    with host.running():
+        host.resume()
+        assert host.ctl_json("order", "get", order) == before
+        host.sell(1)
+    assert psql(shop.url, "SELECT line || ' ' || unit_price FROM holdfast.order_lines WHERE refunded = 1") == "20 119"
+
+
 def main():
     require_postgres()
     for number in 1, 2, 3:
