@@ -76,8 +76,12 @@ test('ctl-orders', find_program('python3'), args: [files('ctl_orders.py'), meson
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
 
 # Catalogue sales in holdfastctl and in PostgreSQL.
-test('ctl-catalogue', find_program('python3'), args: [files('ctl_catalogue.py'), meson.project_build_root()],
+test('ctl-catalogue', find_program('python3'),
+  args: [files('ctl_catalogue.py'), meson.project_build_root(), '--except', 'test_pages_of_long_carts'],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
+test('ctl-catalogue-pages', find_program('python3'),
+  args: [files('ctl_catalogue.py'), meson.project_build_root(), 'test_pages_of_long_carts'],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'bench', timeout: 300)
 
 test('blocked-logs', find_program('/usr/bin/python3'), args: [files('blocked_logs.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 120)
