@@ -21,7 +21,9 @@
 #include "engine/event_queue.h"
 
 #include "engine/orders/order_extras.h"
+#include "engine/orders/order_strike.h"
 #include "engine/orders/order_texts.h"
+#include "engine/refunds/goodwill.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 #include "engine/views.h"
@@ -204,6 +206,11 @@ static void put_details(struct engine *e, struct event *v, uint32_t order)
     d->exchanges_closed = order_details_at(e, order)->exchanges_closed;
     d->reference_size = (uint8_t)reference.len;
     memcpy(d->reference, reference.ptr, reference.len);
+    if (order_goodwill(e, order) != 0 || order_strike_id(e, order) != 0) {
+        struct event_payment *more = event_payment_edit(e, event_newest(e));
+        more->goodwill_amount = (uint64_t)order_goodwill(e, order);
+        more->strike_id = order_strike_id(e, order);
+    }
 }
 
 struct str payment_note_get(const struct engine *e, uint32_t note)

@@ -33,8 +33,10 @@
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
+#include "engine/orders/order_strike.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/goodwill.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
@@ -141,6 +143,10 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     order_set_links(e, slot, q->replaces, q->replaced_by);
     if (q->exchanges_closed) {
         edit_details(e, slot)->exchanges_closed = 1;
+    }
+    order_add_goodwill(e, slot, (int64_t)q->goodwill_amount, q->amount);
+    if (q->strike_id != 0) {
+        order_set_strike_id(e, slot, (uint32_t)q->strike_id);
     }
     order_link_to_member(e, slot, member);
 }

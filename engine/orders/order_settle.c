@@ -17,6 +17,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_strike.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/sale.h"
@@ -81,12 +82,16 @@ void order_expire(struct engine *e, uint32_t slot)
     order_end(e, slot, ORDER_EXPIRED);
     struct sale *s = sale_edit(e, m->sale);
     s->orders_expired++;
-    event_add_order(e, EVENT_ORDER_EXPIRED, slot);
     /* The turn of an entry that has waited can come while its user is asleep. */
     bool waited = (o->marks & ORDER_FROM_LINE) != 0 && order_payment_at(e, slot)->instant_turn == 0;
     bool tried_to_pay =
         (o->marks & ORDER_PAYMENT_PENDING) != 0 || order_payment_at(e, slot)->spared != 0;
-    uint32_t strike = waited || tried_to_pay ? 0 : denial_strike(e, m->user, s);
+    bool earns_strike = s->strikes_max != 0 && !waited && !tried_to_pay;
+    if (earns_strike && rule_in_force(e, RULE_STRIKES_OUTLAST_RETENTION)) {
+        order_set_strike_id(e, slot, denial_next_strike(e, m->user));
+    }
+    event_add_order(e, EVENT_ORDER_EXPIRED, slot);
+    uint32_t strike = earns_strike ? denial_strike(e, m->user, s) : 0;
     if (strike != 0) {
         order_payment_edit(e, slot)->strike = strike;
     }

@@ -143,7 +143,9 @@ static enum result check_room(const struct engine *e, const struct command *c,
     }
     bool needs_event =
         !outcome.in_time && !is_ignored(c, outcome); /* an unpaid order has reserved its own */
-    if (event_room(e) < (needs_event ? 1 : 0) + (report->listed != 0 ? 1 : 0)) {
+    bool needs_update = needs_event && payment_rejection_updates(e, report->order, outcome.result);
+    if (event_room(e) <
+        (needs_event ? 1 : 0) + (needs_update ? 1 : 0) + (report->listed != 0 ? 1 : 0)) {
         return RESULT_BACKLOG_FULL;
     }
     if (must_be_returned(c, outcome) && report->listed == 0 && payment_list_is_full(e)) {

@@ -6,6 +6,8 @@
 #include "engine/orders/order.h"
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
+#include "engine/orders/order_strike.h"
+#include "engine/orders/order_update.h"
 #include "engine/payments/returnable.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/denial.h"
@@ -62,10 +64,19 @@ void payment_forgive(struct engine *e, uint32_t slot)
     }
 }
 
+bool payment_rejection_updates(const struct engine *e, uint32_t slot, enum result result)
+{
+    return result == RESULT_AMOUNT_MISMATCH && order_strike_id(e, slot) != 0;
+}
+
 void payment_settle(struct engine *e, uint32_t slot, const struct command *c,
                     struct payment_outcome outcome)
 {
     if (outcome.result != RESULT_OK) {
+        if (payment_rejection_updates(e, slot, outcome.result)) {
+            order_remove_strike_id(e, slot);
+            order_tell_update(e, slot, c);
+        }
         payment_event(e, EVENT_PAYMENT_REJECTED, slot, c, outcome.result);
         if (outcome.result == RESULT_AMOUNT_MISMATCH &&
             rule_in_force(e, RULE_WRONG_AMOUNT_SPARES)) { /* the buyer did pay */
@@ -89,6 +100,9 @@ void payment_settle(struct engine *e, uint32_t slot, const struct command *c,
     }
     sale_edit(e, e->about.sale)->orders_paid += outcome.accepted ? 1 : 0;
     e->stats.orders_paid += outcome.accepted ? 1 : 0;
+    if (outcome.forgiven) {
+        order_remove_strike_id(e, slot);
+    }
     payment_event(e, outcome.accepted ? EVENT_ORDER_PAID : EVENT_ORDER_REFUND_DUE, slot, c,
                   RESULT_OK);
     if (outcome.forgiven) {

@@ -12,5 +12,7 @@ void payment_describe_event(struct engine *e, struct event *v, const struct comm
                             uint8_t why);
 /* The strike for an order that expired is taken back. */
 void payment_forgive(struct engine *e, uint32_t slot);
+/* Whether a payment with this result needs one more event, because it is rejected but removes the order's strike ID. */
+bool payment_rejection_updates(const struct engine *e, uint32_t slot, enum result result);
 
 #endif

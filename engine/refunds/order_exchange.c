@@ -339,9 +339,13 @@ static void exchange_paid(struct engine *e, struct exchange *x, struct reply *r)
     r->created_ms = o->created_ms;
     r->pay_by_ms = o->pay_by_ms;
     r->token = order_at(e, x->money)->id;
-    int64_t refund = x->even ? 0 : order_paid_for(e, x->money, surplus) - x->refunded;
+    int64_t difference = x->even ? 0 : order_paid_for(e, x->money, surplus);
+    int64_t refund = difference - x->refunded;
     r->refunded_amount =
         order_refund_money(e, x->money, refund > 0 ? refund : 0, x->command->scope, REASON);
+    enum deduction reason =
+        order_money_held(e, x->money) == 0 ? DEDUCTION_NO_MONEY_LEFT : DEDUCTION_PRICE_CUT;
+    unit_worth_report_deduction(e, difference - r->refunded_amount, reason, r);
 }
 
 enum result order_exchange(struct engine *e, const struct command *c, struct reply *r)

@@ -25,6 +25,7 @@
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/goodwill.h"
 #include "engine/refunds/order_restock.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/stock.h"
@@ -126,10 +127,16 @@ void order_apply_refund(struct engine *e, uint32_t slot, const struct plan *p,
     } else if (!p->whole) {
         add_refunded(e, slot, p);
     }
+    bool is_goodwill = c->order_refund.goodwill && p->amount > 0;
+    if (is_goodwill) {
+        order_add_goodwill(e, slot, p->amount,
+                           order_at(e, slot)->amount - p->amount_left + p->amount);
+    }
     order_set_status(e, slot, p->whole ? ORDER_REFUNDED : before);
     struct event *v =
         event_add_order(e, p->whole ? EVENT_ORDER_REFUNDED : EVENT_ORDER_PARTIALLY_REFUNDED, slot);
     v->restocked = paid && c->order_refund.restock ? 1 : 0;
+    v->marks |= is_goodwill ? EVENT_GOODWILL : 0;
     v->text = text_put(e, c->order_refund.reason);
     event_set_by(e, c);
     if (!p->whole || !p->first || (!paid && rule_in_force(e, RULE_REFUNDS_ARE_SUMMED))) {
@@ -442,6 +449,9 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     payment_refunded(e, returnable, stock_changed_by(c, (struct str){"", 0}));
     order_reply(o, r);
     r->amount = p.amount;
+    enum deduction reason =
+        p.amount == p.amount_left ? DEDUCTION_NO_MONEY_LEFT : DEDUCTION_PRICE_CUT;
+    unit_worth_report_deduction(e, p.paid - p.amount, reason, r);
     r->refunded_amount = rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)
                              ? order_at(e, pair.money)->amount - p.amount_left + p.amount
                              : 0;

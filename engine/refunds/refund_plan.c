@@ -101,9 +101,10 @@ static enum result plan_lines(const struct engine *e, const struct command *c,
         return RESULT_OK;
     }
     const struct unit_worth worth = unit_worth_of(e, pair, p->units);
-    p->amount = unit_worth_within(worth, worth.money_left);
+    p->amount = unit_worth_within(worth, worth.money_with_goodwill);
     /* With the last unit all money: also that of units whose refund had failed. */
     p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
+    p->paid = worth.paid;
     return RESULT_OK;
 }
 

@@ -15,6 +15,7 @@ struct plan {
     struct order_line left[ORDER_LINES_MAX]; /* of the order, before */
     uint32_t units[ORDER_LINES_MAX];
     int64_t amount, amount_left;
+    int64_t paid;   /* for the units, if the amount follows from them; else 0 */
     bool first;     /* nothing went back before */
     bool whole;     /* nothing is left afterwards */
     bool were_gone; /* the units have left the stock before, so they make up for no missing ones */

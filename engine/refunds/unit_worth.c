@@ -1,8 +1,10 @@
 /* A refund of an amount does not say what it was for. Since format 7, it counts against the units as far as their price has
- * fallen, and beyond that as returned charges or goodwill. docs/internals/design/sales.md. */
+ * fallen, and beyond that as returned charges or goodwill. A refund that is marked as goodwill never counts against them.
+ * docs/internals/design/sales.md. */
 #include "engine/refunds/unit_worth.h"
 
 #include "engine/orders/order_extras.h"
+#include "engine/refunds/goodwill.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
 
@@ -42,11 +44,15 @@ struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
     }
     int64_t paid = order_pair_paid_for(e, pair, given);
     int64_t money = order_money_held(e, pair.money) - order_pair_paid_for(e, pair, staying_lower);
+    int64_t refunded = order_at(e, pair.money)->amount - order_money_held(e, pair.money);
+    int64_t goodwill = order_goodwill(e, pair.money);
+    int64_t with_goodwill = money + (goodwill < refunded ? goodwill : refunded);
     bool counts_refunds = rule_in_force(e, RULE_ONLY_HELD_MONEY_BUYS);
     return (struct unit_worth){
         .paid = paid,
         .least = counts_refunds ? order_pair_paid_for(e, pair, given_lower) : paid,
         .money_left = money > 0 ? money : 0,
+        .money_with_goodwill = with_goodwill > 0 ? with_goodwill : 0,
         .charges = order_charges_for(e, pair.money, order_credit_for(e, pair.units, all)),
     };
 }
@@ -57,4 +63,13 @@ int64_t unit_worth_within(struct unit_worth worth, int64_t money)
         return worth.paid;
     }
     return money > worth.least ? money : worth.least;
+}
+
+void unit_worth_report_deduction(const struct engine *e, int64_t amount, enum deduction reason,
+                                 struct reply *r)
+{
+    if (amount > 0 && rule_in_force(e, RULE_REFUNDS_CAN_BE_GOODWILL)) {
+        r->deducted_amount = amount;
+        r->detail = reason;
+    }
 }

@@ -13,7 +13,8 @@ struct unit_worth {
     int64_t paid;       /* for these units */
     int64_t least;      /* the same, less a fall of their price */
     int64_t money_left; /* all that the order holds, once the units that stay are paid for */
-    int64_t charges;    /* such as tax, of all units that the order still has */
+    int64_t money_with_goodwill; /* the same, had it made no refunds that are marked as goodwill */
+    int64_t charges;             /* such as tax, of all units that the order still has */
 };
 
 /* The money that an order with a payment still holds: its amount, less its refunds and chargebacks. */
@@ -27,5 +28,9 @@ struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
                                 const uint32_t units[static ORDER_LINES_MAX]);
 /* How much of this money belongs to the units. */
 int64_t unit_worth_within(struct unit_worth worth, int64_t money);
+
+/* Reports in the reply that units refund so much less than was paid for them, if that is positive. Since format 8. */
+void unit_worth_report_deduction(const struct engine *e, int64_t amount, enum deduction reason,
+                                 struct reply *r);
 
 #endif

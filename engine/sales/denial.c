@@ -5,7 +5,10 @@
  * from those that count now or from those behind the denial. Numbers rise; those above counted_from
  * count, those above denied_from up to there are behind the denial:
  *
- *     1 … denied_from │ … behind the denial … counted_from │ … user.strikes … last */
+ *     1 … denied_from │ … behind the denial … counted_from │ … user.strikes … last
+ *
+ * Since format 8 the numbers rise across all users. An order can come back from PostgreSQL after its user has left memory and
+ * earned new strikes, and its number then lies below all of these. */
 #include "engine/sales/denial.h"
 
 #include "engine/sales/user.h"
@@ -75,14 +78,32 @@ static void spend_strikes(struct engine *e, uint32_t slot, const struct sale *s,
     n->needed = s->strikes_max;
 }
 
+uint32_t denial_next_strike(const struct engine *e, uint32_t slot)
+{
+    uint32_t of_user = user_strikes_at(e, slot)->last;
+    uint32_t of_all = (uint32_t)scalars_at(e, 0)->last_strike; /* 0 before format 8 */
+    return (of_user > of_all ? of_user : of_all) + 1;
+}
+
+static uint32_t number_strike(struct engine *e, uint32_t slot)
+{
+    uint32_t number = denial_next_strike(e, slot);
+    struct user_strikes *n = user_strikes_edit(e, slot);
+    if (n->last == 0) {
+        n->counted_from = n->denied_from = number - 1;
+    }
+    n->last = number;
+    if (rule_in_force(e, RULE_STRIKES_OUTLAST_RETENTION)) {
+        scalars_edit(e, 0)->last_strike = number;
+    }
+    return number;
+}
+
 uint32_t denial_strike(struct engine *e, uint32_t slot, const struct sale *s)
 {
-    if (s->strikes_max == 0) {
-        return 0;
-    }
     struct user *u = user_edit(e, slot);
     bool numbered = rule_in_force(e, RULE_STRIKES_ARE_NUMBERED);
-    uint32_t number = numbered ? ++user_strikes_edit(e, slot)->last : 0;
+    uint32_t number = numbered ? number_strike(e, slot) : 0;
     u->strikes++;
     if (u->strikes < s->strikes_max) {
         return number;

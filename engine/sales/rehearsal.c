@@ -19,6 +19,8 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/order_settle.h"
+#include "engine/orders/order_strike.h"
+#include "engine/orders/order_update.h"
 #include "engine/payments/payment_settle.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/refunds/order_restock.h"
@@ -46,6 +48,13 @@ static void free_key(struct engine *e, uint32_t slot)
 static bool clear_order(struct engine *e, uint32_t slot, const struct command *c)
 {
     enum order_status status = (enum order_status)order_at(e, slot)->status;
+    if (order_strike_id(e, slot) != 0) {
+        if (!event_room_for(e, 1)) {
+            return false;
+        }
+        order_remove_strike_id(e, slot);
+        order_tell_update(e, slot, c);
+    }
     payment_forgive(e, slot);
     if (!order_restock_rehearsed(e, slot, c->scope, REASON)) {
         return false;

@@ -57,6 +57,7 @@ static void view_refund(const struct engine *e, uint64_t sequence, struct event_
     bool all = !rule_in_force(e, RULE_REFUNDS_ARE_SUMMED) || v->lines_count == 0;
     to->amount = all ? out->order.amount : v->amount;
     to->total_amount = all ? out->order.amount : v->total_amount;
+    to->goodwill = (event_at(e, event_slot(e, sequence))->marks & EVENT_GOODWILL) != 0;
     for (uint32_t i = 0; i < out->order.lines_count; i++) {
         const struct refunded_line *line =
             i < OFFERED_LINES_MAX ? &v->line[i]
@@ -69,8 +70,6 @@ static void view_refund(const struct engine *e, uint64_t sequence, struct event_
 static void view_payment(const struct engine *e, uint64_t sequence, struct event_view *out)
 {
     const struct event_payment *p = event_payment_at(e, event_slot(e, sequence));
-    out->payment_order = p->order;
-    out->reported = p->reported;
     out->paid_ms = p->paid_ms;
     out->note = payment_note_get(e, p->note);
     out->unreadable = payment_note_get(e, p->unreadable);
@@ -80,6 +79,9 @@ static void view_payment(const struct engine *e, uint64_t sequence, struct event
 static void view_details(const struct engine *e, uint64_t sequence, struct order_view *out)
 {
     const struct event *v = event_at(e, event_slot(e, sequence));
+    const struct event_payment *more = event_payment_at(e, event_slot(e, sequence));
+    out->goodwill_amount = more->goodwill_amount;
+    out->strike_id = more->strike_id;
     if ((v->marks & EVENT_HAS_DETAILS) != 0) {
         const struct event_details *d = event_details_at(e, event_slot(e, sequence));
         out->pay_by_ms = d->pay_by_ms;
@@ -148,6 +150,8 @@ static void view_event(const struct engine *e, uint64_t sequence, struct event_v
     view_payment(e, sequence, out);
     if (v->order == 0) {
         const struct event_refund *part = event_refund_at(e, slot);
+        out->payment_order = event_payment_at(e, slot)->order;
+        out->reported = event_payment_at(e, slot)->reported;
         out->payment = text_get(e, v->text);
         out->reason = returnable_reason(v->result);
         out->review = returnable_review(v->result);

@@ -3,8 +3,10 @@
 #include "engine/lease.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_extras.h"
+#include "engine/orders/order_strike.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/goodwill.h"
 #include "engine/refunds/unit_worth.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
@@ -177,6 +179,10 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     out->payment_pending = order_has_payment_pending(o);
     order_extras_get(e, slot, &out->extras);
     out->extras_version = order_extras_version(e, slot);
+    if ((o->marks & ORDER_HAS_DETAILS) != 0) {
+        out->goodwill_amount = (uint64_t)order_goodwill(e, slot);
+        out->strike_id = order_strike_id(e, slot);
+    }
     out->status = (enum order_status)o->status;
     out->rehearsal = (o->marks & ORDER_REHEARSED) != 0;
     out->from_line = (o->marks & ORDER_FROM_LINE) != 0;

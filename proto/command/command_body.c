@@ -249,10 +249,25 @@ static void code_refund_amount(struct codec *c, struct command *p)
     }
 }
 
+/* The byte had only the first flag before format 8. */
+static void code_refund_flags(struct codec *c, struct command *p)
+{
+    enum { RESTOCK = 1, GOODWILL = 2 };
+    uint8_t flags = 0;
+    if (!c->reading) {
+        flags = (p->order_refund.restock ? RESTOCK : 0) | (p->order_refund.goodwill ? GOODWILL : 0);
+    }
+    code_u8(c, &flags, 0, RESTOCK | GOODWILL);
+    if (c->reading) {
+        p->order_refund.restock = (flags & RESTOCK) != 0;
+        p->order_refund.goodwill = (flags & GOODWILL) != 0;
+    }
+}
+
 static void code_order_refund(struct codec *c, struct command *p)
 {
     code_order(c, &p->order_refund.order);
-    code_flag(c, &p->order_refund.restock);
+    code_refund_flags(c, p);
     code_prose(c, &p->order_refund.reason, REASON_SIZE_MAX);
     if (CODE_MORE(c, is_partial_refund(p) || p->order_refund.by.len > 0)) {
         code_lines(c, p->order_refund.lines, &p->order_refund.lines_count, 0, WITHOUT_PRICES);
@@ -270,6 +285,7 @@ static void code_order_refund(struct codec *c, struct command *p)
                                           : p->order_refund.amount >= 0);
     /* Money alone names no units to put on sale. */
     code_rule(c, has_lines || p->order_refund.amount == 0 || !p->order_refund.restock);
+    code_rule(c, !p->order_refund.goodwill || (!has_lines && p->order_refund.amount > 0));
 }
 
 /* The mark precedes the extras, whose count never has this value. */

@@ -32,6 +32,8 @@ enum checker { BOTH, LEADER };
     FIELD(IS(ORDER_EXCHANGE),    BOTH,   8, IS_CART(c->order_exchange)) \
     FIELD(IS(ORDER_PLACE),       BOTH,   8, IS_CART(c->order_place)) \
     FIELD(IS(ORDER_REFUND),      BOTH,   8, IS_CART(c->order_refund)) \
+    FIELD(IS(ORDER_REFUND),      BOTH,   8, c->order_refund.goodwill) \
+    FIELD(IS(ORDER_RECALL),      BOTH,   8, RECALLED->goodwill_amount != 0 || RECALLED->strike_id != 0) \
     FIELD(IS(ORDER_REPLACE),     BOTH,   8, IS_CART(c->order_replace)) \
     FIELD(IS(ORDER_RECALL),      BOTH,   8, RECALLED->lines_count > OFFERED_LINES_MAX) \
     FIELD(IS(ORDER_DESCRIBE),    BOTH,   6, c->order_describe.sets_exchanges) \

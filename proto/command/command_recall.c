@@ -25,12 +25,22 @@ static int64_t code_recalled_lines(struct codec *c, struct order_view *q)
     return amount;
 }
 
-static bool has_rest(const struct order_view *q)
+static bool has_since_format_8(const struct order_view *q)
 {
-    return command_recall_has_format_5(q) || q->exchanges_closed;
+    return q->goodwill_amount != 0 || q->strike_id != 0;
 }
 
-/* What formats 5 and 6 add. */
+static bool has_since_format_6(const struct order_view *q)
+{
+    return q->extras_version != 0 || q->exchanges_closed || has_since_format_8(q);
+}
+
+static bool has_rest(const struct order_view *q)
+{
+    return command_recall_has_format_5(q) || has_since_format_6(q);
+}
+
+/* What formats 5, 6 and 8 add. */
 static void code_recalled_rest(struct codec *c, struct order_view *q)
 {
     code_u64(c, &q->paid_with, 0, UINT64_MAX);
@@ -47,10 +57,15 @@ static void code_recalled_rest(struct codec *c, struct order_view *q)
         code_u32(c, &q->lines[i].consumed, 0,
                  q->status == ORDER_REFUNDED ? q->lines[i].quantity : 0);
     }
-    if (CODE_MORE(c, q->extras_version != 0 || q->exchanges_closed)) {
+    if (CODE_MORE(c, has_since_format_6(q))) {
         code_u64(c, &q->extras_version, 0, q->version);
         code_flag(c, &q->exchanges_closed);
-        code_only_if(c, q->extras_version != 0 || q->exchanges_closed);
+        if (CODE_MORE(c, has_since_format_8(q))) {
+            code_u64(c, &q->goodwill_amount, 0, (uint64_t)q->amount);
+            code_u64(c, &q->strike_id, 0, UINT32_MAX);
+            code_only_if(c, has_since_format_8(q));
+        }
+        code_only_if(c, has_since_format_6(q));
     }
 }
 

@@ -38,6 +38,20 @@ const char *payment_review_advice(enum payment_review review)
     return reviews[review].advice;
 }
 
+const char *deduction_code(uint32_t deduction)
+{
+    return deduction == DEDUCTION_PRICE_CUT ? "PRICE_CUT" : "NO_MONEY_LEFT";
+}
+
+const char *deduction_explanation(uint32_t deduction)
+{
+    if (deduction == DEDUCTION_PRICE_CUT) {
+        return "The price of these units has fallen, and an earlier refund counts as that price "
+               "cut. If it was for something else, refund the deducted amount as goodwill.";
+    }
+    return "After its earlier refunds, the order holds no more money.";
+}
+
 void reply_encode(const struct reply *r, uint8_t out[static REPLY_SIZE])
 {
     memcpy(out, r, sizeof *r);

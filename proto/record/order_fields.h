@@ -27,7 +27,9 @@
     FIELD(PAID_WITH,       paid_with,       ORDER,   32) \
     FIELD(PAYMENT_PENDING, payment_pending, FLAG,    32) \
     FIELD(EXTRAS_VERSION,  extras_version,  NUMBER,  33) \
-    FIELD(EXCHANGES_CLOSED, exchanges_closed, FLAG,  33)
+    FIELD(EXCHANGES_CLOSED, exchanges_closed, FLAG,  33) \
+    FIELD(GOODWILL_AMOUNT, goodwill_amount, NUMBER,  36) \
+    FIELD(STRIKE_ID,       strike_id,       NUMBER,  36)
 /* clang-format on */
 
 enum order_field_kind {

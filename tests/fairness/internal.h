@@ -32,7 +32,7 @@ struct holding {
     bool is_forgotten; /* it left memory when nothing kept count of it */
     char currency[CURRENCY_SIZE + 1];
     int64_t pay_by_ms;
-    int64_t amount, refunded, goods, charges, discounts;
+    int64_t amount, refunded, goodwill, goods, charges, discounts;
     int64_t waived; /* of the goods, in an exchange */
     uint32_t count;
     struct held_line {

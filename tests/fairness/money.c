@@ -113,7 +113,7 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
     bool is_even = t.taken == t.given_today && refunded == 0;
     if (!f->command.order_exchange.waive_difference && !is_even) {
         double gets = share * (double)smaller(t.taken, t.given_ordered) + (double)refunded;
-        require(f, VALUE_REFUNDED_MONEY, gets <= worth + ROUNDING,
+        require(f, VALUE_REFUNDED_MONEY, gets <= worth + (double)money.goodwill + ROUNDING,
                 "an exchange yields %.0f for units worth %.0f", gets, worth);
     }
 }
@@ -134,13 +134,25 @@ void money_check_return(struct fairness *f, const struct holding *money,
     double share = paid_share(money, holder);
     double worth = share * lower_sum(f, returned);
     bool rest_is_paid =
-        (double)(money->amount - money->refunded) + ROUNDING >= share * lower_sum(f, holder);
+        (double)(money->amount - money->refunded) + (double)money->goodwill + ROUNDING >=
+        share * lower_sum(f, holder);
     require(f, VALUE_RETURN, rest_is_paid || (double)refunded <= worth + ROUNDING,
             "a return yields %" PRId64 " for units worth %.0f, and leaves the others unpaid",
             refunded, worth);
     require(f, VALUE_RETURN,
             money->refunded == money->amount || (double)refunded + ROUNDING >= worth,
             "a return yields only %" PRId64 " for units worth %.0f", refunded, worth);
+    if (money->goodwill == 0 || money->refunded == money->amount) {
+        return;
+    }
+    double paid = 0;
+    for (const struct held_line *l = returned->lines; l < returned->lines + returned->count; l++) {
+        paid += share * (double)(l->unit_price * l->units);
+    }
+    double spare = (double)(money->amount - money->refunded) + (double)money->goodwill -
+                   share * lower_sum(f, holder);
+    require(f, VALUE_RETURN, spare <= ROUNDING || (double)refunded + ROUNDING >= paid,
+            "goodwill lowers a return from %.0f to %" PRId64, paid, refunded);
 }
 
 /* ---- gifts ---- */

@@ -55,6 +55,7 @@ static void read_order(const struct engine *e, uint64_t order, bool as_ordered, 
                             .exchanges_closed = v.exchanges_closed,
                             .pay_by_ms = v.pay_by_ms,
                             .amount = v.amount,
+                            .goodwill = (int64_t)v.goodwill_amount,
                             .refunded = v.refunded_amount};
     memcpy(out->currency, v.currency, sizeof out->currency);
     for (uint32_t i = 0; i < v.extras.count; i++) {

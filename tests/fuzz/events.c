@@ -41,7 +41,7 @@ static int64_t some_time(struct reader *r)
     return (int64_t)(reader_u64(r) % TIME_MS_MAX);
 }
 
-/* What formats 5 and 6 add. */
+/* What formats 5, 6 and 8 add. */
 static void make_total(struct reader *r, struct event_view *e)
 {
     struct order_view *o = &e->order;
@@ -50,6 +50,8 @@ static void make_total(struct reader *r, struct event_view *e)
     o->paid_with = e->has_extras && o->status == ORDER_PAID ? reader_u8(r) % 4 : 0;
     o->extras_version = e->has_extras && o->version % 2 == 0 ? o->version : 0;
     o->exchanges_closed = reader_u8(r) % 4 == 1;
+    o->goodwill_amount = e->has_extras && o->status == ORDER_PAID ? o->version : 0;
+    o->strike_id = e->has_extras && o->status == ORDER_EXPIRED ? o->version : 0;
     o->extras.count = e->has_extras ? reader_u8(r) % (EXTRAS_MAX + 1) : 0;
     for (uint32_t i = 0; i < o->extras.count; i++) {
         o->extras.items[i].label = prose(r, EXTRA_LABEL_SIZE_MAX);

@@ -327,6 +327,7 @@ static uint32_t refund_amount(struct generator *g, uint32_t features, struct com
     begin_as_staff(g, COMMAND_ORDER_REFUND, out);
     out->order_refund.order = o.paid_with != 0 ? o.paid_with : o.id;
     out->order_refund.amount = cut > 0 ? cut : 100 * (1 + (int64_t)below(g, 9));
+    out->order_refund.goodwill = g->format >= 8 && one_in(g, 2);
     return 1;
 }
 

@@ -218,6 +218,7 @@ void make_refund(struct generator *g, struct command *c)
     }
     if (uses(g, 2, 4)) {
         c->order_refund.amount = generator_number(g, 1, 60, INT64_MAX);
+        c->order_refund.goodwill = uses(g, 8, 2);
         return;
     }
     c->order_refund.restock = one_in(g, 2);

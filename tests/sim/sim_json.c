@@ -96,6 +96,8 @@ bool sim_json_put_totals(struct sim_ops *ops, const char *json)
         o->total.payment_pending = skip(&json, ",\"payment_pending\":true");
         o->total.extras_version = (uint64_t)number(&json, ",\"extras_version\":");
         o->total.exchanges_closed = skip(&json, ",\"exchanges_closed\":true");
+        o->total.goodwill_amount = (uint64_t)number(&json, ",\"goodwill_amount\":");
+        o->total.strike_id = (uint64_t)number(&json, ",\"strike_id\":");
         if (skip(&json, ",\"refunded_amount\":")) {
             read_refund(&json, op);
         }

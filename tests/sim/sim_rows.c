@@ -151,7 +151,7 @@ static void refund_lines(const struct sim_rows *r, struct sim_row_order *o)
 static void change_total(const struct sim_rows *r, const struct sim_op *op, struct sim_row_order *o)
 {
     const struct sim_row_order *c = &op->row.order;
-    o->total.payment_pending = o->total.exchanges_closed = 0;
+    o->total.payment_pending = o->total.exchanges_closed = o->total.strike_id = 0;
     if (op->total) {
         o->amount = c->amount;
         o->total = c->total;
@@ -336,6 +336,8 @@ static void write_total(struct sim_total *t, const struct order_view *v)
     t->payment_pending = v->payment_pending;
     t->extras_version = v->extras_version;
     t->exchanges_closed = v->exchanges_closed;
+    t->goodwill_amount = v->goodwill_amount;
+    t->strike_id = v->strike_id;
     t->extras_count = v->extras.count;
     for (uint32_t i = 0; i < v->extras.count; i++) {
         SET(t->extras[i].label, v->extras.items[i].label);

@@ -30,6 +30,7 @@ enum sim_table { ROW_ORDER, ROW_LINE, ROW_PAYMENT, ROW_OUTBOX, ROW_ELIGIBILITY, 
 /* What holdfast.put_totals sets, besides the amount. */
 struct sim_total {
     uint64_t paid_with, payment_pending, extras_version, exchanges_closed, extras_count;
+    uint64_t goodwill_amount, strike_id;
     struct {
         char label[SIM_LABEL_SIZE];
         int64_t amount;

@@ -241,6 +241,7 @@ static void read_refund(struct scenario *s, struct command *c)
     c->order_refund.no_money = word_option(s, "amount") != NULL && c->order_refund.amount == 0 &&
                                c->order_refund.lines_count > 0;
     c->order_refund.restock = word_option_number(s, "restock", 0) != 0;
+    c->order_refund.goodwill = word_option_number(s, "goodwill", 0) != 0;
     c->order_refund.reason = text_option(s, "reason");
     c->order_refund.by = text_option(s, "by");
 }

@@ -4,7 +4,7 @@ storage/postgres/writer/persister_json.c writes the payloads, and the relay adds
 The descriptions are published as docs/reference/events.md, so every field needs one.
 """
 from kinds import FLAG, INT, TEXT, TIME, Fields, Schema, field, list_of, one_of, record, schema_of
-from schemas import CHANGED_FIELDS, ORDER_FIELDS, REVIEW, STOCK_CHANGE_KIND
+from schemas import CHANGED_FIELDS, IS_GOODWILL, ORDER_FIELDS, REVIEW, STOCK_CHANGE_KIND
 
 EVERY: Fields = {
     "occurred_at!": field(TIME, "the time of the event"),
@@ -45,6 +45,7 @@ REFUND: Fields = {
     "refunded_now!": field(INT, "the amount of this refund; negative after a failed refund or a won dispute"),
     "refunded_amount!": field(INT, "the total of all refunds of the order"),
     "restocked!": field(FLAG, "whether the units went back on sale"),
+    "goodwill": IS_GOODWILL,
     **BY,
     "reason": field(TEXT, "the reason given"),
     "payment": field(TEXT, "for a refund: the id of the order's payment; absent if the order has none of its own, and in "
@@ -103,8 +104,9 @@ TYPES: dict[str, tuple[str, str, Fields]] = {
     "order.refunded": ("The order was refunded in full", "Refund", {}),
     "order.partially_refunded": ("Part of the order was refunded, or a refund was reversed. The order is then `paid` or "
                                  "`refund_due`", "Refund", {}),
-    "order.updated": ("`pay_by`, `reference`, `note`, `extras`, `payment_pending`, `exchanges_closed` or `replaced_by` changed, "
-                      "but not the status. Refunded units and amounts are absent, so keep those of earlier events", "Order", BY),
+    "order.updated": ("`pay_by`, `reference`, `note`, `extras`, `payment_pending`, `exchanges_closed`, `strike_id` or "
+                      "`replaced_by` changed, but not the status. Refunded units and amounts are absent, so keep those of "
+                      "earlier events", "Order", BY),
     "order.exchanged": ("A paid order gave back all its units, but no money, in an exchange or a hand-over. It stays `paid`, "
                         "and `replaced_by` is the new order", "Refund", {}),
     "order.exchange_placed": ("An exchange created this order, which is already paid. It gets neither `order.placed` nor "

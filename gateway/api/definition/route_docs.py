@@ -252,6 +252,8 @@ ORDERS = {
 
         - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
           with `REFUND_TOO_LARGE`.
+        - After a price cut, earlier refunds can lower the refund of `lines`. From format 8 on, the response then has a
+          `deduction`, and you can prevent it by marking those refunds as [`goodwill`](../guides/refunds.md#goodwill).
         - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
           `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
         - Since format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote

@@ -172,7 +172,13 @@ ORDER_FIELDS: Fields = {
     "extras_version": field(INT, "the version in which the shop or a replacement last changed the amounts of the extras; "
                                  "absent if neither has"),
     "exchanges_closed": field(FLAG, "true if the shop has closed the order to its buyer's exchanges; absent otherwise"),
+    "goodwill_amount": field(INT, "the total of the refunds that were marked as goodwill, including failed ones; absent if there "
+                                  "are none"),
+    "strike_id": field(INT, "from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned "
+                            "none, or a payment has removed it"),
 }
+IS_GOODWILL = field(FLAG, "true if the refund was marked as goodwill; absent otherwise")
+DEDUCTION = field("Deduction", "from data format 8 on: present if earlier refunds have lowered `refunded_now`")
 CLOSES_EXCHANGES = field(FLAG, "true closes the order to its buyer's exchanges, and false opens it")
 EXTRA: Fields = {
     "label!": field(TEXT, "the name that buyers see, such as Delivery: 1 to 47 bytes of UTF-8", minLength=1, maxLength=47),
@@ -516,6 +522,7 @@ SCHEMAS: dict[str, Schema] = {
         "pay_by": field(TIME, "if the old order was unpaid: its deadline"),
         "paid_with": field("OrderId", "if the old order was paid: the order that has the payment"),
         "refunded_now": field(INT, "if the old order was paid: the difference to return to the buyer"),
+        "deduction": DEDUCTION,
     }, "the response describes the new order"),
     "OrderRefund": body({
         "lines": field(LINES,
@@ -526,6 +533,8 @@ SCHEMAS: dict[str, Schema] = {
                         "refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold "
                         "unless it is all that remains. With `lines` it replaces their price", minimum=0),
         "restock": field(FLAG, "puts the refunded units back on sale; with `amount`, it needs `lines`", default=False),
+        "goodwill": field(FLAG, "from data format 8 on: the refund is not deducted from a later return or exchange while the "
+                                "order holds enough money. It needs `amount`, and cannot have `lines`", default=False),
         "reason": REASON,
     }),
     "OrderRefunded": record({
@@ -533,6 +542,13 @@ SCHEMAS: dict[str, Schema] = {
         "currency": "Currency",
         "refunded_now": field(INT, "the amount of this refund"),
         "refunded_amount": field(INT, "the total of all refunds of the order"),
+        "deduction": DEDUCTION,
+    }),
+    "Deduction": record({
+        "amount!": field(INT, "how much less is refunded than was paid, in minor units"),
+        "reason!": field(TEXT, "`PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if the "
+                               "order holds no more money"),
+        "detail!": field(TEXT, "an explanation for staff; its wording can change"),
     }),
     "OrderExtend": body({
         "pay_by": field(TIME, "the new deadline"),
@@ -644,6 +660,7 @@ SCHEMAS: dict[str, Schema] = {
             "lines!": field(list_of(record({"sku!": "Id", "quantity!": INT})),
                             "the refunded units; empty if only money was refunded; negative if they count as sold again"),
             "restocked!": field(FLAG, "whether the units went back on sale"),
+            "goodwill": IS_GOODWILL,
             "by": field(TEXT, "the name of an API key, `ctl` for `holdfastctl`, or `platform` for the payment platform"),
         })), "the refunds of the order, oldest first"),
     }),

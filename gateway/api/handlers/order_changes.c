@@ -85,6 +85,19 @@ void orders_replace(struct exchange *x)
 
 /* ---- other units, or another user ---- */
 
+static void put_deduction(struct json_writer *w, const struct reply *r)
+{
+    if (r->deducted_amount == 0) {
+        return;
+    }
+    json_key(w, STR_LITERAL("deduction"));
+    json_object_begin(w);
+    json_put(w, "amount", int, r->deducted_amount);
+    json_put(w, "reason", text, str_from(deduction_code(r->detail)));
+    json_put(w, "detail", text, str_from(deduction_explanation(r->detail)));
+    json_object_end(w);
+}
+
 static void exchanged(struct exchange *x, const struct command *c, const struct reply *r)
 {
     if (r->token == 0) { /* it was unpaid */
@@ -98,6 +111,7 @@ static void exchanged(struct exchange *x, const struct command *c, const struct 
     json_put(&w, "currency", text, str_from(r->currency));
     json_put(&w, "paid_with", order_id, r->token);
     json_put(&w, "refunded_now", int, r->refunded_amount);
+    put_deduction(&w, r);
     response_location_order(x, r->order);
     body_send(x, &w, 201);
 }
@@ -254,6 +268,7 @@ static void refunded(struct exchange *x, const struct command *c, const struct r
     /* Under format 1 an order is refunded once, and whole. */
     json_put(&w, "refunded_amount", int, r->refunded_amount != 0 ? r->refunded_amount : r->amount);
     json_put(&w, "currency", text, str_from(r->currency));
+    put_deduction(&w, r);
     body_send(x, &w, 200);
 }
 
@@ -266,11 +281,16 @@ static void read_refund(struct json_fields *f, struct command *c)
         json_read_int(f, "amount", false, has_lines ? 0 : 1, INT64_MAX, &c->order_refund.amount);
     c->order_refund.no_money = has_amount && c->order_refund.amount == 0;
     json_read_bool(f, "restock", false, &c->order_refund.restock);
+    json_read_bool(f, "goodwill", false, &c->order_refund.goodwill);
     json_read_text(f, "reason", false, REASON_SIZE_MAX, &c->order_refund.reason);
     json_read_end(f);
     if (has_amount && !has_lines && c->order_refund.restock) {
         json_fault_set(f->fault, "", "restock",
                        "`amount` alone refunds no units. Send `lines` to put units back on sale.");
+    }
+    if (c->order_refund.goodwill && (!has_amount || has_lines)) {
+        json_fault_set(f->fault, "", "goodwill",
+                       "A goodwill refund needs `amount`, and cannot have `lines`.");
     }
 }
 

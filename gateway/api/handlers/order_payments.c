@@ -48,6 +48,9 @@ static void put_refund(struct json_writer *w, const Holdfast__Money *m)
     put_money(w, m);
     json_put(w, "lines", ready, str_from(m->units));
     json_put(w, "restocked", bool, m->restocked);
+    if (m->goodwill) {
+        json_put(w, "goodwill", bool, true);
+    }
     if (m->by[0] != '\0') {
         json_put(w, "by", text, str_from(m->by));
     }

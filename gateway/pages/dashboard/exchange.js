@@ -7,6 +7,7 @@ import { change, confirm, showDialog, tell } from "./question.js"
 const SINGLE_UNITS_MAX = 10 /* with more units, one choice stands for a whole order line */
 
 export const heldLines = order => order.lines.map(line => ({ ...line, quantity: line.quantity - (line.refunded ?? 0) })).filter(line => line.quantity > 0)
+export const deductionText = ({ deduction }, sum) => deduction ? ` ${sum(deduction.amount)} was deducted. ${deduction.detail}` : ""
 export const unitsOf = lines => lines.reduce((sum, line) => sum + line.quantity, 0)
 export const articleOf = (line, sale) => (line.quantity > 1 ? `${line.quantity} × ` : "") + (sale?.offers.find(o => o.sku === line.sku)?.title || line.sku)
 
@@ -60,5 +61,5 @@ export async function exchange(order, name, sum) {
     const done = restock && await change(`Exchange ${name}`, `/v1/orders/${order.order_id}/exchange`,
         { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false } })
     return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
-        + (done.refunded_now > 0 ? ` ${refundAdvice().after(sum(done.refunded_now))}` : "") }
+        + (done.refunded_now > 0 ? ` ${refundAdvice().after(sum(done.refunded_now))}` : "") + deductionText(done, sum) }
 }

@@ -1,7 +1,7 @@
 /* Refund and restock: asks for the units and the money, then confirms what happens to both. */
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
-import { articleOf, heldLines, unitsOf } from "./exchange.js"
+import { articleOf, deductionText, heldLines, unitsOf } from "./exchange.js"
 import { $, decimalsOf, list, make, put } from "./parts.js"
 import { change, confirm, showDialog, tell } from "./question.js"
 
@@ -74,7 +74,7 @@ export async function refund(order, name, sum, sale) {
         units > 0 ? { label, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
     const done = answer && await change(`Refund ${name}`, `/v1/orders/${order.order_id}/refund`, { ...body, restock: answer === "yes" })
     return done && `${name} is ${done.status === "refunded" ? "refunded" : "partly refunded"}. `
-        + (done.refunded_now > 0 ? refundAdvice(order).after(sum(done.refunded_now)) : "No money goes back.")
+        + (done.refunded_now > 0 ? refundAdvice(order).after(sum(done.refunded_now)) : "No money goes back.") + deductionText(done, sum)
 }
 
 /* The same for an order whose money has already gone back, for example at the payment platform. */

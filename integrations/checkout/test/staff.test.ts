@@ -318,3 +318,21 @@ test("the accounting file adds up to the audit, with late, rejected and unmatche
     await assertAddsUp(shop, all)
     assert.doesNotMatch(JSON.stringify(all), /Erika|@/)
 })
+
+test("goodwill needs format 8 and is not deducted from a return, and support sees any deduction", async () => {
+    const sale = await shop.createSale(), marked = await buy(sale, {}, { 42: 2 }), unmarked = await buy(sale, {}, { 42: 2 })
+    const goodwill = { amount: "100", goodwill: "on" }
+    assert.match((await support.act(marked.order, "refund-part", goodwill)).text, /Goodwill needs data format 8/)
+    await shop.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+    assert.equal((await support.act(marked.order, "refund-part", { ...goodwill, units0: "1" })).status, 400)
+    assert.match((await support.act(marked.order, "refund-part", goodwill)).text, /Marked as goodwill 100.00 EUR/)
+    await support.act(unmarked.order, "refund-part", { amount: "100" })
+    await shop.idle()
+    await shop.cluster.ctl("sale", "put", sale, "--offer", `${sale}-42=7000`)
+
+    assert.doesNotMatch((await support.act(marked.order, "refund-part", { units0: "1" })).text, /was deducted/)
+    assert.deepEqual(await refundsOf(marked), [10_000, 12_000])
+    const { text } = await support.act(unmarked.order, "refund-part", { units0: "1" })
+    assert.equal(text.match(/45.10 EUR was deducted. The price of these units has fallen/g)?.length, 2, text)
+    assert.deepEqual(await refundsOf(unmarked), [10_000, 7490])
+})

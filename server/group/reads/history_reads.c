@@ -120,6 +120,7 @@ static void put_refund(Holdfast__Money *m, const struct event_view *v, struct ar
     m->is_refund = true;
     m->amount = v->refund.amount;
     m->restocked = v->restocked;
+    m->goodwill = v->refund.goodwill;
     m->currency = arena_text(arena, str_from(v->order.currency));
     m->by = arena_text(arena, v->by);
     text_append_str(&units, STR_LITERAL("["));

@@ -37,7 +37,7 @@ static const struct list {
                       " FROM holdfast.sale_changes WHERE sale_id = $of AND sequence < $before"
                       " ORDER BY sequence DESC LIMIT $limit",
                       "sequence DESC", "1"},
-    /* Not every schema has payments.refunded_amount. */
+    /* Not every schema has payments.refunded_amount and refunds.goodwill. */
     [HISTORY_MONEY] = {&holdfast__money__descriptor,
                        "SELECT sequence, false AS is_refund, amount, currency, reason,"
                        " (extract(epoch FROM received_at) * 1000)::bigint AS time_ms,"
@@ -45,12 +45,12 @@ static const struct list {
                        " (extract(epoch FROM returned_at) * 1000)::bigint AS returned_ms,"
                        " to_jsonb(p) ->> 'refunded_amount' AS refunded_amount,"
                        " payment_id AS payment, outcome, returned_by AS by,"
-                       " false AS restocked, '' AS units"
+                       " false AS restocked, '' AS units, '' AS goodwill"
                        " FROM holdfast.payments p WHERE order_id = $order AND shard = $shard"
                        " UNION ALL SELECT sequence, true, amount, currency, reason,"
                        " (extract(epoch FROM refunded_at) * 1000)::bigint, 0, 0, '', '', '',"
-                       " refunded_by, restocked, units::text"
-                       " FROM holdfast.refunds WHERE order_id = $order AND shard = $shard",
+                       " refunded_by, restocked, units::text, to_jsonb(r) ->> 'goodwill'"
+                       " FROM holdfast.refunds r WHERE order_id = $order AND shard = $shard",
                        "sequence DESC",
                        "SELECT count(*) FROM holdfast.orders WHERE id = $order AND shard = $shard"},
     /* Not every schema has the column receiver. */

@@ -15,7 +15,9 @@ ALTER TABLE IF EXISTS holdfast.orders
     ADD COLUMN IF NOT EXISTS paid_with bigint,
     ADD COLUMN IF NOT EXISTS payment_pending boolean,
     ADD COLUMN IF NOT EXISTS extras_version bigint,
-    ADD COLUMN IF NOT EXISTS exchanges_closed boolean;
+    ADD COLUMN IF NOT EXISTS exchanges_closed boolean,
+    ADD COLUMN IF NOT EXISTS goodwill_amount bigint,
+    ADD COLUMN IF NOT EXISTS strike_id bigint;
 ALTER TABLE IF EXISTS holdfast.order_lines
     ADD COLUMN IF NOT EXISTS refunded integer NOT NULL DEFAULT 0;
 ALTER TABLE IF EXISTS holdfast.payments
@@ -28,6 +30,8 @@ ALTER TABLE IF EXISTS holdfast.payments
     ADD COLUMN IF NOT EXISTS unreadable text,
     ADD COLUMN IF NOT EXISTS refunded_amount bigint NOT NULL DEFAULT 0,
     ADD COLUMN IF NOT EXISTS review_reason text;
+ALTER TABLE IF EXISTS holdfast.refunds
+    ADD COLUMN IF NOT EXISTS goodwill boolean NOT NULL DEFAULT false;
 ALTER TABLE IF EXISTS holdfast.pruned
     ADD COLUMN IF NOT EXISTS gone_through bigint NOT NULL DEFAULT 0;
 

@@ -82,6 +82,10 @@ CREATE TABLE IF NOT EXISTS holdfast.orders (
     extras_version  bigint,                    -- The `version` in which the shop last changed the amounts of the extras. It needs
                                                -- data format 6.
     exchanges_closed boolean,                  -- True while the buyer cannot exchange the order, otherwise null.
+    goodwill_amount bigint,                    -- The total of the refunds that were marked as goodwill, including failed ones, or
+                                               -- null. It needs data format 8.
+    strike_id       bigint,                    -- The strike that the order's expiry earned, until a payment removes it, otherwise
+                                               -- null. It needs data format 8.
     PRIMARY KEY (id, shard)
 ) PARTITION BY LIST (shard);
 -- The nodes use these indexes to read the orders of past sales.
@@ -163,6 +167,7 @@ CREATE TABLE IF NOT EXISTS holdfast.refunds (
     refunded_by text,                 -- The name of an API key, `ctl` for `holdfastctl`, or `platform` for a refund at the
                                       -- payment platform.
     log_index   bigint NOT NULL,      -- The log index of the event.
+    goodwill    boolean NOT NULL DEFAULT false, -- Whether the refund was marked as goodwill.
     PRIMARY KEY (order_id, sequence)
 );
 

@@ -173,6 +173,7 @@ size_t persister_event_write(const struct event_view *e, void *block)
         .paid_amount = e->amount,
         .paid_ms = e->paid_ms,
         .reported = e->reported,
+        .goodwill = e->refund.goodwill,
         .refunded_now = e->refund.amount,
         .refunded_amount = e->refund.total_amount,
         .sale = e->sale,

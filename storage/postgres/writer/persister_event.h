@@ -40,6 +40,7 @@ struct persister_event {
     bool lapsed;    /* an eligibility was not used in time */
     bool rehearsal; /* of an eligibility */
     bool restocked;
+    bool goodwill;  /* of a refund */
     bool has_texts; /* the order has, or had, more texts than its reference */
     uint8_t lines_count;
     uint8_t review; /* enum payment_review */

@@ -16,7 +16,7 @@
 
 /* Names and punctuation, five times and numbers, and an escape of six bytes for each byte of text.
  */
-#define PAYLOAD_FIXED_SIZE 832
+#define PAYLOAD_FIXED_SIZE 848
 #define FIELD_FIXED_SIZE   96 /* the name of an optional field, and a number */
 #define LINE_SIZE          (144 + 6 * ID_SIZE_MAX)
 
@@ -305,6 +305,7 @@ static char *put_order(char *at, const struct persister_event *e)
         at = put_number(PUT(at, ",\"refunded_now\":"), e->refunded_now);
         at = put_number(PUT(at, ",\"refunded_amount\":"), e->refunded_amount);
         at = e->restocked ? PUT(at, ",\"restocked\":true") : PUT(at, ",\"restocked\":false");
+        at = e->goodwill ? PUT(at, ",\"goodwill\":true") : at;
     }
     if (e->by.len > 0) {
         at = put_text(PUT(at, ",\"by\":"), e->by);

@@ -79,6 +79,7 @@ static void print_body(const struct command *c)
         print_lines(c->order_refund.lines, c->order_refund.lines_count);
         print_number("amount", c->order_refund.amount);
         print_number("restock", c->order_refund.restock);
+        print_number("goodwill", c->order_refund.goodwill);
     } else if (c->kind == COMMAND_ORDER_DESCRIBE) {
         print_number("closed", c->order_describe.exchanges_closed);
         for (uint32_t i = 0; i < c->order_describe.extras.count; i++) {

@@ -750,6 +750,30 @@ class Losses(unittest.TestCase):
             FROM holdfast.outbox o JOIN holdfast.set_aside a
                 ON a.kind = 'event' AND (a.content ->> 'sequence')::bigint = o.sequence"""), "t|t|t")
 
+    def test_lost_goodwill_keeps_its_mark(self):
+        self.sale({"A": 9})
+        part, whole = self.bought("a", "A", 2), self.bought("b", "A", 1)
+
+        def goodwill():
+            self.wait_persisted()
+            return self.database.sql("SELECT coalesce(goodwill_amount, 0) FROM holdfast.orders ORDER BY user_id").split()
+
+        def raise_format():
+            self.cluster.ctl_json("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.save()
+        raise_format()
+        self.cluster.ctl_json("order", "refund", part, "--amount", "30", "--goodwill")
+        self.cluster.ctl_json("order", "refund", part, "--amount", "20")
+        self.cluster.ctl_json("order", "refund", whole, "--amount", "250", "--goodwill")
+        _, losses = self.lose()
+        refunds = {row["amount"]: (row["details"]["goodwill"], row["tasks"]) for row in losses if row["kind"] == "refund"}
+        self.assertEqual(refunds, {30: (True, ["raise_format"]), 20: (False, []), 250: (True, ["raise_format"])})
+        self.assertEqual(goodwill(), ["0", "0"])
+        raise_format()
+        self.repeat(losses)
+        self.resume()
+        self.assertEqual(goodwill(), ["30", "250"])
+
     def test_refunds_that_state_units_and_money(self):
         self.sale({"A": 20, "B": 5})
         self.cluster.shop("launch", "R", units=5, rehearsal=True)

@@ -50,6 +50,9 @@ test('recalled-orders', find_program('python3'), args: [files('recalled_orders.p
 test('closed-sales', find_program('python3'), args: [files('closed_sales.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
+test('goodwill-refunds', find_program('python3'), args: [files('goodwill.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
+
 test('recall-room', find_program('python3'), args: [files('recall_room.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 

@@ -32,7 +32,7 @@ static void read_order(struct cursor *c, struct sim_row *row)
     row->key = o->id;
 }
 
-/* The further columns of an order: 20 in all, 21, 24 or 26. */
+/* The further columns of an order: 20 in all, 21, 24, 26 or 28. */
 static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fields)
 {
     bool null; /* 0 then */
@@ -57,6 +57,10 @@ static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fie
     if (fields >= 26) {
         o->total.extras_version = field_number(c, &null);
         o->total.exchanges_closed = field_number(c, &null);
+    }
+    if (fields >= 28) {
+        o->total.goodwill_amount = field_number(c, &null);
+        o->total.strike_id = field_number(c, &null);
     }
 }
 
@@ -193,6 +197,9 @@ static const struct {
     {ROW_ORDER, 26,
      COPY_ORDERS_SQL(
          DETAILS ", note, extras, paid_with, payment_pending, extras_version, exchanges_closed")},
+    {ROW_ORDER, 28,
+     COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending, extras_version, "
+                             "exchanges_closed, goodwill_amount, strike_id")},
     {ROW_LINE, 6,
      "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) FROM STDIN "
      "(FORMAT binary)"},

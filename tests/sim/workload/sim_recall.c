@@ -73,6 +73,8 @@ static void read_row(const struct engine *e, const struct sim_row_order *o, stru
     q->paid_with = o->total.paid_with;
     q->extras_version = o->total.extras_version;
     q->exchanges_closed = o->total.exchanges_closed != 0;
+    q->goodwill_amount = o->total.goodwill_amount;
+    q->strike_id = o->total.strike_id;
     q->extras.count = (uint32_t)o->total.extras_count;
     for (uint32_t i = 0; i < q->extras.count; i++) {
         q->extras.items[i] =

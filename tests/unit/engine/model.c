@@ -268,6 +268,7 @@ void model_user_sync(struct model *m, int user)
     } else if (!known && u->slot != 0) {
         model_slot_give(&m->user_slots, u->slot);
         u->slot = 0;
+        u->last_strike = 0;
     }
 }
 
@@ -338,6 +339,8 @@ struct model_event *model_add_order_event(struct model *m, enum event_kind kind,
     v->extras_version = o->extras_version;
     v->format = m->format;
     v->exchanges_closed = o->exchanges_closed;
+    v->goodwill_amount = o->goodwill_amount;
+    v->strike_id = o->strike_id;
     v->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
     if (o->extras.count > 0) {
         m->extras[m->extras_count++] = o->extras;
@@ -409,7 +412,7 @@ void model_expire(struct model *m, int order)
     model_leftover_change_by_order(m, o, 1);
     model_order_ended(m, order);
     model_watch_stock(m);
-    model_add_order_event(m, EVENT_ORDER_EXPIRED, order);
+    struct model_event *expired = model_add_order_event(m, EVENT_ORDER_EXPIRED, order);
     if (d->strikes_max == 0 || (o->from_line && !o->instant)) {
         return;
     }
@@ -418,6 +421,7 @@ void model_expire(struct model *m, int order)
     } else {
         m->reached[PATH_INSTANT_TURN_STRIKE] += o->instant;
         model_strike(m, order);
+        expired->strike_id = o->strike_id;
     }
 }
 

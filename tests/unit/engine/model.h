@@ -89,6 +89,7 @@ struct model_user {
     struct str id;
     uint32_t slot; /* 0: forgotten */
     uint32_t strikes;
+    uint64_t last_strike; /* its number, while the user is in memory */
     bool denied;
     int64_t until;
     uint32_t strikes_needed; /* for the denial by strikes that there is */
@@ -161,6 +162,7 @@ struct model_order {
     struct extras extras;   /* labels are constants of the generator's */
     bool had_extras;
     uint64_t extras_version;
+    uint64_t goodwill_amount, strike_id;
     uint64_t paid_with;
     bool restorable;    /* its consumed units count as sold again if the money comes back */
     bool spared;        /* a payment was rejected for its amount */
@@ -276,6 +278,7 @@ struct model_event {
     bool had_extras, payment_pending, exchanges_closed;
     uint32_t format; /* of an event about an order */
     uint64_t extras_version;
+    uint64_t goodwill_amount, strike_id;
 };
 
 /* An entry of the audit log. */
@@ -321,6 +324,7 @@ struct model {
     int refund_totals_count, refund_totals_first;
     struct model_strike strikes[MODEL_ORDERS_MAX];
     int strikes_count;
+    uint64_t last_strike_id;
     struct model_event events[MODEL_EVENTS_MAX];       /* sequence 1 is events[0] */
     uint64_t events_next, events_first, events_oldest; /* from there on they are in memory */
     uint64_t acked[MODEL_SHARDS_MAX];

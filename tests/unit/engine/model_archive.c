@@ -115,7 +115,10 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     m->reached[PATH_CART_RECALLED] += o->lines_count > OFFERED_LINES_MAX;
     m->reached[PATH_EXCHANGE_RECALLED] += o->paid_with != 0;
     CHECK(o->from_line == q->from_line && o->exchanges_closed == q->exchanges_closed);
-    model_strike_stays(m, order);
+    if (o->strike_id == 0) {
+        model_strike_stays(m, order);
+    }
+    m->reached[PATH_STRIKE_RECALLED] += o->strike_id != 0;
     model_payment_recalled(m, order, q->payment);
     o->last_event = 0;
     o->slot = model_slot_take(&m->order_slots);

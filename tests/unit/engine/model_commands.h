@@ -205,6 +205,9 @@ bool model_restock_rehearsed(struct model *m, int order, const struct command *c
 void model_refund_rest(struct model *m, int order, const struct command *c, struct str reason);
 /* The strike for an order that was not paid is taken back. */
 void model_forgive(struct model *m, int order);
+/* After a refund or an exchange that returned so much less than was paid. */
+void model_report_deduction(struct model *m, const struct model_order *money, int64_t amount,
+                            struct reply *r);
 
 /* An unpaid order that moved to another user takes its payment events along. unknown: a later order that is not in memory. */
 uint64_t model_follow_hand_over(const struct model *m, uint64_t id, uint64_t *unknown);

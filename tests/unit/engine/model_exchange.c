@@ -229,8 +229,9 @@ int64_t model_worth(const struct model *m, const struct model_order *money,
     if (held < model_goods(money)) {
         charges = charges * held / model_goods(money);
     }
-    int64_t rest =
-        money->amount - money->refunded - model_paid_for(money, staying) - (int64_t)charges;
+    int64_t unmarked = money->refunded - (int64_t)money->goodwill_amount;
+    int64_t rest = money->amount - (unmarked > 0 ? unmarked : 0) - model_paid_for(money, staying) -
+                   (int64_t)charges;
     if (m->format < 7 || rest > paid) {
         return paid;
     }
@@ -337,6 +338,9 @@ static struct money count_money(const struct model *m, const struct exchange *x)
     int64_t worth = model_worth(m, first, &m->orders[x->old], &both[0], true);
     struct money money = {paid - worth, 0};
     if (x->by_buyer && gains_units(m, both)) {
+        struct model_order unmarked = *first; /* goodwill buys no more units */
+        unmarked.goodwill_amount = 0;
+        worth = model_worth(m, &unmarked, &m->orders[x->old], &both[0], true);
         money.unpaid = taken - (held < 0 ? 0 : held < worth ? held : worth);
     } else if (money.refunded > 0 && taken != price_of(m, &both[0], true)) {
         money.unpaid =
@@ -533,6 +537,10 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
         r->refunded_amount =
             model_refund_money(m, x->first, model_paid_for(first, credit - needed) - refunded, c,
                                STR_LITERAL("exchange"));
+    }
+    if (credit > needed && !even) {
+        model_report_deduction(m, first,
+                               model_paid_for(first, credit - needed) - r->refunded_amount, r);
     }
     m->reached[PATH_EXCHANGE_HANDED_OVER] += x->handed_over;
     m->reached[PATH_EXCHANGE_AGAIN] += first != old;

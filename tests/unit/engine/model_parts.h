@@ -160,7 +160,7 @@ bool model_allows_quantity(const struct model *m, int sale, int sku, uint32_t qu
 
 /* An order was not paid: perhaps a denial. */
 void model_strike(struct model *m, int order);
-/* A recalled order does not know its strike any more: nothing takes it back. */
+/* A recalled order without a strike ID does not know its strike: nothing takes it back. */
 void model_strike_stays(struct model *m, int order);
 /* Those behind a denial that is another one now, or over; all: also those that count. */
 void model_strikes_forget(struct model *m, int user, bool all);

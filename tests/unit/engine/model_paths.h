@@ -14,6 +14,9 @@
     X(FREE_ORDER_WAITS, "free order waits")                                                        \
     X(DISCOUNT_SHARED, "discount shared")                                                          \
     X(STRIKE_SPARED, "strike spared")                                                              \
+    X(STRIKE_RECALLED, "strike recalled")                                                          \
+    X(GOODWILL, "refund: goodwill")                                                                \
+    X(DEDUCTED, "refund: deduction")                                                               \
     X(HOLD_BEGUN, "payment: under way")                                                            \
     X(HOLD_ENDED, "payment: failed")                                                               \
     X(HOLD_EXPIRED, "payment: failed late")                                                        \

@@ -3,6 +3,7 @@
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"
+#include "proto/format_rules.h"
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
@@ -44,6 +45,12 @@ void model_strike(struct model *m, int order)
     CHECK(m->strikes_count < MODEL_ORDERS_MAX);
     m->strikes[m->strikes_count++] =
         (struct model_strike){m->format >= 2 ? order : -1, user, STRIKE_COUNTS};
+    u->last_strike += m->format >= 2;
+    if (format_has_rule(m->format, RULE_STRIKES_OUTLAST_RETENTION)) {
+        u->last_strike =
+            u->last_strike > m->last_strike_id ? u->last_strike : m->last_strike_id + 1;
+        m->orders[order].strike_id = m->last_strike_id = u->last_strike;
+    }
     if (++u->strikes < d->strikes_max) {
         return;
     }
@@ -633,6 +640,8 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     }
     bool nothing = refusal != RESULT_OK && model_is_no_money(m, c);
     int64_t room = ((pending && accepted) || nothing ? 0 : 1) + (known >= 0 ? 1 : 0);
+    bool updates = refusal == RESULT_AMOUNT_MISMATCH && !nothing && o->strike_id != 0;
+    room += updates;
     if (room > 0 && model_room(m) < room) {
         return RESULT_BACKLOG_FULL;
     }
@@ -670,6 +679,10 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         o->payment = m->format >= 2 ? c->key : o->payment;
         o->row_payment = c->key;
     }
+    if (updates) {
+        o->strike_id = 0;
+        model_update(m, order, c);
+    }
     enum event_kind kind = refusal != RESULT_OK ? EVENT_PAYMENT_REJECTED
                            : accepted           ? EVENT_ORDER_PAID
                                                 : EVENT_ORDER_REFUND_DUE;
@@ -683,6 +696,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     bool spared = refusal == RESULT_AMOUNT_MISMATCH && m->format >= 5; /* the buyer did pay */
     o->spared = o->spared || spared;
     if (spared || (refusal == RESULT_OK && expired && (accepted || sent_in_time))) {
+        v->strike_id = o->strike_id = 0;
         model_forgive(m, order);
     }
     if (!accepted) {

@@ -1,5 +1,6 @@
 /* Refunds of orders. */
 #include "base/check.h"
+#include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
 
 /* Units of each line that a refund gives back; what it cannot is refused. */
@@ -52,6 +53,7 @@ void model_consume(struct model *m, const struct command *c, const struct model_
 /* What goes back. */
 struct plan {
     int64_t amount;
+    int64_t paid; /* for the units, if the command names them without an amount */
     uint32_t units[ORDER_LINES_MAX];
     bool whole;     /* nothing is left afterwards */
     bool were_gone; /* the units were written off before */
@@ -107,7 +109,25 @@ static enum result make_plan(struct model *m, const struct command *c, struct mo
         m->reached[PATH_DISCOUNT_SHARED] += paid < price;
         p->amount = paid < rest.amount ? paid : rest.amount;
     }
+    if (by_line && c->order_refund.amount == 0 && !c->order_refund.no_money) {
+        int64_t price = 0;
+        for (uint32_t i = 0; i < holder->lines_count; i++) {
+            price += p->units[i] * holder->lines[i].price;
+        }
+        p->paid = model_paid_for(money, model_credit_for(holder, price));
+    }
     return RESULT_OK;
+}
+
+void model_report_deduction(struct model *m, const struct model_order *money, int64_t amount,
+                            struct reply *r)
+{
+    if (amount > 0 && format_has_rule(m->format, RULE_REFUNDS_CAN_BE_GOODWILL)) {
+        r->deducted_amount = amount;
+        r->detail =
+            money->refunded == money->amount ? DEDUCTION_NO_MONEY_LEFT : DEDUCTION_PRICE_CUT;
+        m->reached[PATH_DEDUCTED]++;
+    }
 }
 
 /* The units of the plan that leave the stock. */
@@ -162,6 +182,12 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
     bool paid = o->status == ORDER_PAID;
     o->refunded += p->amount;
     struct refund_view refund = {.amount = p->amount, .total_amount = o->refunded};
+    refund.goodwill = c->order_refund.goodwill && p->amount > 0;
+    if (refund.goodwill && o->goodwill_amount < (uint64_t)o->refunded) {
+        uint64_t sum = o->goodwill_amount + (uint64_t)p->amount;
+        o->goodwill_amount = sum < (uint64_t)o->refunded ? sum : (uint64_t)o->refunded;
+        m->reached[PATH_GOODWILL]++;
+    }
     for (uint32_t i = 0; i < o->lines_count; i++) {
         refund.quantity[i] =
             paid || m->format < 2 ? (int32_t)p->units[i] : 0; /* else they are on sale already */
@@ -289,6 +315,7 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
     settle_return(m, due, c);
     model_order_reply(o, r);
     r->amount = p.amount;
+    model_report_deduction(m, &m->orders[pair.money], p.paid - p.amount, r);
     r->refunded_amount = m->format >= 2 ? m->orders[pair.money].refunded : 0;
     return RESULT_OK;
 }

@@ -322,6 +322,13 @@ void model_change_state(struct model *m, int sale, const struct command *c, stru
 static bool clear_order(struct model *m, int order, const struct command *c)
 {
     enum order_status status = m->orders[order].status;
+    if (m->orders[order].strike_id != 0) {
+        if (!model_room_beside_margin(m, 1)) {
+            return false;
+        }
+        m->orders[order].strike_id = 0;
+        model_update(m, order, c);
+    }
     model_forgive(m, order);
     if (!model_restock_rehearsed(m, order, c, STR_LITERAL("rehearsal"))) {
         return false;

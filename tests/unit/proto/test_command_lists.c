@@ -383,6 +383,36 @@ static void test_closed_exchanges(void **state)
     }
 }
 
+static void test_goodwill_and_strikes(void **state)
+{
+    (void)state;
+    struct command c = command_sample(COMMAND_ORDER_REFUND);
+    assert_false(round_trip(&c)->order_refund.goodwill);
+    c.order_refund.restock = false;
+    c.order_refund.lines_count = 0;
+    c.order_refund.lines[0] = (struct command_line){.sku = STR_LITERAL("A"), .quantity = 1};
+    c.order_refund.amount = 1;
+    c.order_refund.goodwill = true;
+    assert_true(round_trip(&c)->order_refund.goodwill);
+    assert_false(round_trip(&c)->order_refund.restock);
+    assert_int_equal(command_format(&c), 8);
+    REFUSED(c, x.order_refund.amount = 0);
+    REFUSED(c, x.order_refund.lines_count = 1);
+    REFUSED(c, x.order_refund.restock = true);
+
+    c = command_sample(COMMAND_ORDER_RECALL);
+    struct order_view *o = &c.order_recall.order;
+    o->goodwill_amount = (uint64_t)o->amount;
+    assert_int_equal(round_trip(&c)->order_recall.order.goodwill_amount, o->amount);
+    assert_int_equal(command_format(&c), 8);
+    REFUSED(c, x.order_recall.order.goodwill_amount++);
+    o->goodwill_amount = 0;
+    o->strike_id = UINT32_MAX;
+    assert_int_equal(round_trip(&c)->order_recall.order.strike_id, UINT32_MAX);
+    assert_int_equal(command_format(&c), 8);
+    REFUSED(c, x.order_recall.order.strike_id++);
+}
+
 static void test_recalled_consumed_units(void **state)
 {
     (void)state;
@@ -412,6 +442,7 @@ int main(void)
         cmocka_unit_test(test_recalled_extras),
         cmocka_unit_test(test_recalled_exchange),
         cmocka_unit_test(test_closed_exchanges),
+        cmocka_unit_test(test_goodwill_and_strikes),
         cmocka_unit_test(test_recalled_consumed_units),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -604,6 +604,8 @@ static struct event_view add_with_all_fields(enum event_kind kind)
     v.order.from_line = v.order.rehearsal = v.order.payment_pending = true;
     v.order.extras_version = 1;
     v.order.exchanges_closed = true;
+    v.order.goodwill_amount = 200;
+    v.order.strike_id = 7;
     v.order.replaces = 2 << 22;
     v.order.replaced_by = 3 << 22;
     v.order.paid_with = 4 << 22;
@@ -680,16 +682,16 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
         "\"replaces\":\"0000000080000\",\"replaced_by\":\"00000000C0000\","
         "\"note\":\"\\\"fragile\\\"\",\"extras\":[{\"label\":\"Ben's van\",\"amount\":490}],"
         "\"goods_amount\":1500,\"paid_with\":\"00000000G0000\",\"payment_pending\":true,"
-        "\"extras_version\":1,\"exchanges_closed\":true,"
+        "\"extras_version\":1,\"exchanges_closed\":true,\"goodwill_amount\":200,\"strike_id\":7,"
         "\"occurred_at\":\"2026-11-22T15:00:00.123Z\",\"log_index\":100,\"sequence\":1}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, 33);
-    assert_non_null(
-        strstr(persister_rows_copy_sql(&rows, COPY_ORDERS),
-               "reason, reference, from_line, rehearsal, replaces, replaced_by, note, "
-               "extras, paid_with, payment_pending, extras_version, exchanges_closed)"));
+    assert_int_equal(rows.migration, 36);
+    assert_non_null(strstr(persister_rows_copy_sql(&rows, COPY_ORDERS),
+                           "reason, reference, from_line, rehearsal, replaces, replaced_by, note, "
+                           "extras, paid_with, payment_pending, extras_version, exchanges_closed, "
+                           "goodwill_amount, strike_id)"));
     struct copy c = copy_open(&rows.copies[COPY_ORDERS]);
-    assert_int_equal(copy_next(&c, f), 26);
+    assert_int_equal(copy_next(&c, f), 28);
     assert_int_equal(number(f[19]), 3 << 22);
     assert_true(str_equal(f[20], v.order.note));
     assert_true(str_equal(f[21], STR_LITERAL("\1[{\"label\":\"Ben's van\",\"amount\":490}]")));
@@ -697,6 +699,8 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
     assert_int_equal(number(f[23]), 1);
     assert_int_equal(number(f[24]), 1);
     assert_int_equal(number(f[25]), 1);
+    assert_int_equal(number(f[26]), 200);
+    assert_int_equal(number(f[27]), 7);
 
     count = 0;
     v = add_with_all_fields(EVENT_ORDER_UPDATED);
@@ -706,13 +710,15 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
         text_cstring(&rows.later),
         "SELECT holdfast.put_totals(E'[{\"id\":4194304,\"shard\":1,\"amount\":1990,"
         "\"extras\":[{\"label\":\"Ben''s van\",\"amount\":490}],\"paid_with\":16777216,"
-        "\"payment_pending\":true,\"extras_version\":1,\"exchanges_closed\":true}]');"
+        "\"payment_pending\":true,\"extras_version\":1,\"exchanges_closed\":true,"
+        "\"goodwill_amount\":200,\"strike_id\":7}]');"
         "SELECT holdfast.put_details(4194304, 1, 901000, E'cart 1', 12582912);"
         "SELECT holdfast.put_texts(4194304, 1, '{note}', E'\"fragile\"');");
     rows.has_batches = true;
     persister_rows_build(&rows, cluster, events, 1);
     assert_string_equal(strstr(text_cstring(&rows.later), "\"exchanges_closed\""),
-                        "\"exchanges_closed\":true,\"pay_by_ms\":901000,\"reference\":\"cart 1\","
+                        "\"exchanges_closed\":true,\"goodwill_amount\":200,\"strike_id\":7,"
+                        "\"pay_by_ms\":901000,\"reference\":\"cart 1\","
                         "\"replaced_by\":12582912,\"note\":\"\\\\\"fragile\\\\\"\"}]');");
     persister_rows_close(&rows);
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "proto/format_rules.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -191,9 +192,14 @@ static bool has_stated_amounts(const struct losses *l)
     return has;
 }
 
-/* Returns whether the options need STATED_AMOUNT_FORMAT. */
-static bool write_refund_options(const struct losses *l, struct text *t, const json_t *money,
-                                 const json_t *units)
+static bool is_goodwill(const json_t *event)
+{
+    return json_is_true(json_object_get(event, "goodwill"));
+}
+
+/* Returns the data format that the options need, or 0. */
+static uint32_t write_refund_options(const struct losses *l, struct text *t, const json_t *money,
+                                     const json_t *units)
 {
     const json_t *lines = json_object_get(units, "lines");
     bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
@@ -206,13 +212,17 @@ static bool write_refund_options(const struct losses *l, struct text *t, const j
         }
     }
     bool states_both = has_units && has_stated_amounts(l);
-    if (states_both || (partial && !has_units)) {
+    if (states_both || (partial && !has_units) || is_goodwill(money)) {
         text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
     }
     if (losses_text(money, "reason")[0] != '\0') {
         text_appendf(t, " --reason=%s", shell_word(losses_text(money, "reason")));
     }
-    return states_both;
+    if (is_goodwill(money)) {
+        text_appendf(t, " --goodwill");
+        return rule_format(RULE_REFUNDS_CAN_BE_GOODWILL);
+    }
+    return states_both ? STATED_AMOUNT_FORMAT : 0;
 }
 
 static void add_refund_command(struct losses *l, json_t *row, const char *order,
@@ -221,7 +231,7 @@ static void add_refund_command(struct losses *l, json_t *row, const char *order,
     struct text options = TEXT_INIT;
     char step[40];
     snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
-    if (write_refund_options(l, &options, money, units) && l->format < STATED_AMOUNT_FORMAT) {
+    if (write_refund_options(l, &options, money, units) > l->format) {
         losses_describe(row, "; raise the data format again before you run the command");
         losses_add_task(row, "raise_format");
     }
@@ -289,6 +299,7 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
         row, "order.refund", "{s:o, s:o, s:o, s:b, s:b}", "by", ctl_text_or_null(by), "reason",
         ctl_text_or_null(losses_text(money, "reason")), "lines", losses_refunded_lines(units),
         "partial", losses_is_type(money, "order.partially_refunded"), "in_stock_rows", restocked);
+    losses_add_details(row, "{s:b}", "goodwill", is_goodwill(money));
     if (restocked) {
         losses_count_refunded(l, l->returned, units, 1);
     }

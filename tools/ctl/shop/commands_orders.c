@@ -43,7 +43,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl order get 00000G0008041\n",
      OPERANDS(ORDER_OPERAND),
      READS(GET_ORDER, ORDER_COLUMNS ", replaces, replaced_by" ORDER_FURTHER_TEXTS(TEXT_COLUMN)
-                      TOTAL_COLUMNS HELD_COLUMN ", exchanges_closed")},
+                      TOTAL_COLUMNS HELD_COLUMN ", exchanges_closed, goodwill_amount:money=GOODWILL")},
     {"order payments", "show the payments and refunds of an order",
      "Lists the payments that were reported for an order and its refunds, with time, amount,\n"
      "reason and author. They are read from PostgreSQL.",
@@ -205,16 +205,20 @@ static const struct ctl_command rows[] = {
      "From data format 7 on, a price cut that was refunded can lower that amount.\n"
      "Delivery and other charges are refunded with the last unit.\n"
      "From data format 6 on, --line with --amount refunds these units for that amount.\n"
+     "From data format 8 on, the command reports what it deducts for earlier refunds. Mark\n"
+     "compensation and refunded delivery charges with --goodwill, so that they are not deducted.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform, unless you use the checkout service, which does that for you.",
      "holdfastctl order refund 00000G0008041 --restock --reason returned\n"
+     "holdfastctl order refund 00000G0008041 --amount 20.00 --goodwill --reason scratch\n"
      "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(0, "refund only this SKU and quantity (default: 1); repeatable"),
        {"amount", CTL_U64, "AMOUNT", "refund only this amount (4.90, or 490 in minor units)",
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"restock", CTL_FLAG, NULL, "make the refunded units available again"},
+       {"goodwill", CTL_FLAG, NULL, "do not deduct this --amount from a later return or exchange"},
        REASON_OPTION),
      .role = CTL_WRITER, .run = order_refund_run},
     {"order prune", "delete old orders",

@@ -51,6 +51,19 @@ static bool is_manual(const char *reason)
            reason[length] != '_';
 }
 
+static void report_deduction(json_t *record, const struct reply *r)
+{
+    if (r->deducted_amount == 0) {
+        return;
+    }
+    char money[MONEY_TEXT_SIZE];
+    const char *detail = deduction_explanation(r->detail);
+    json_object_set_new(record, "deduction",
+                        json_pack("{s:I, s:s, s:s}", "amount", (json_int_t)r->deducted_amount,
+                                  "reason", deduction_code(r->detail), "detail", detail));
+    ctl_say("%s was deducted. %s", money_format(r->deducted_amount, r->currency, money), detail);
+}
+
 static void print_refund(struct ctl *ctl, const struct reply *r)
 {
     /* Under format 1 an order is refunded once, and whole. */
@@ -59,6 +72,7 @@ static void print_refund(struct ctl *ctl, const struct reply *r)
     json_object_set_new(record, "amount", json_integer(r->amount));
     json_object_set_new(record, "refunded_now", json_integer(r->amount));
     json_object_set_new(record, "refunded_amount", json_integer(all));
+    report_deduction(record, r);
     ctl_print_reply(ctl,
                     "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
                     "refunded_amount:money=TOTAL REFUNDED",
@@ -463,6 +477,7 @@ static void print_exchange(struct ctl *ctl, uint64_t old, const struct reply *r)
     json_object_set_new(record, "replaces", ctl_json_order(old));
     json_object_set_new(record, "paid_with", paid ? ctl_json_order(r->token) : json_null());
     json_object_set_new(record, "refunded_now", json_integer(paid ? r->refunded_amount : 0));
+    report_deduction(record, r);
     ctl_print_reply(ctl, CHANGED ", replaces, paid_with, refunded_now:money=TO REFUND", record, r);
     if (paid && r->refunded_amount > 0) {
         memcpy(currency, r->currency, CURRENCY_SIZE);
@@ -610,6 +625,10 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
     command.order_refund.order = ctl_value(ctl, "ORDER")->u64;
     command.order_refund.restock = ctl_given(ctl, "restock");
     command.order_refund.reason = ctl_str(ctl, "reason");
+    command.order_refund.goodwill = ctl_given(ctl, "goodwill");
+    if (command.order_refund.goodwill && (!ctl_given(ctl, "amount") || ctl_given(ctl, "line"))) {
+        return ctl_usage(ctl, "--goodwill needs --amount, and cannot be combined with --line");
+    }
     if (ctl_given(ctl, "amount")) {
         command.order_refund.amount = (int64_t)ctl_value(ctl, "amount")->u64;
         command.order_refund.no_money = command.order_refund.amount == 0;

@@ -17,6 +17,7 @@ static json_t *record_of(const Holdfast__Money *m)
     if (m->is_refund) {
         json_object_set_new(record, "refunded_at", ctl_json_time(m->time_ms));
         json_object_set_new(record, "restocked", json_boolean(m->restocked));
+        json_object_set_new(record, "goodwill", json_boolean(m->goodwill));
     } else {
         json_object_set_new(record, "received_at", ctl_json_time(m->time_ms));
         json_object_set_new(record, "outcome", json_string(m->outcome));

@@ -5,6 +5,7 @@ import { queueMail } from "../mail/queue.js"
 import { releaseHold } from "../payments/holds.js"
 import type { Role } from "./access.js"
 import { ADDRESS_FIELDS, ADDRESS_LABELS, parseAddress, saveAddress } from "./addresses.js"
+import { describeDeduction } from "./deduction.js"
 import { changeSize } from "./exchange.js"
 import { descriptionOf, recordAction, setDescription } from "./history.js"
 import { parseAmount, Refusal } from "./input.js"
@@ -69,10 +70,12 @@ function parsePart({ field }: Visit, { order, sale }: OrderDetails): Schemas["Or
         return { sku, quantity: Number(units) }
     }).filter(line => line.quantity > 0)
     const amount = field("amount") ? parseAmount(field("amount"), sale.currency_decimals ?? 2) : undefined
+    const goodwill = field("goodwill") !== ""
+    if (goodwill && (lines.length > 0 || !amount)) throw new Refusal("For goodwill, enter an amount and no units.")
     if (lines.length > 0) return { lines, amount }
     if (!amount) throw new Refusal("Enter the units or the amount to refund.")
     if (field("restock")) throw new Refusal("Enter the units that go back on sale.")
-    return { amount }
+    return goodwill ? { amount, goodwill } : { amount }
 }
 
 /** Records the refund in holdfast. The payment job then makes it at Stripe. */
@@ -98,11 +101,13 @@ async function refund({ service, staff, field }: Visit, details: OrderDetails, p
     // Without the prefix, a reason such as "manual is missing" would mean that the shop pays without Stripe.
     const reason = field("reason") ? `support: ${field("reason")}` : "support"
     try {
-        const { refunded_now = 0 } = await service.holdfast.call("refundOrder",
+        const { refunded_now = 0, deduction } = await service.holdfast.call("refundOrder",
             { path: { order: order.order_id }, body: { ...part, restock, reason }, idempotencyKey: key })
         const units = part.lines?.map(line => `${line.quantity} × ${line.sku}`) ?? []
-        await setDescription(service.db, key,
-            [`${REFUND_RECORDED} of ${moneyOf(refunded_now, sale)}`, ...units, ...restock ? ["restocked"] : []].join(", "))
+        const facts = [`${REFUND_RECORDED} of ${moneyOf(refunded_now, sale)}`, ...units]
+        if (restock) facts.push("restocked")
+        if (part.goodwill) facts.push("as goodwill")
+        await setDescription(service.db, key, facts.join(", ") + describeDeduction(deduction, details))
     } catch (error) {
         if (error instanceof OutcomeUnknownError) {
             throw new Refusal("holdfast has not confirmed the refund. Check the order's refunds before you refund again.", 503)
@@ -110,6 +115,10 @@ async function refund({ service, staff, field }: Visit, details: OrderDetails, p
         if (!(error instanceof HoldfastError)) throw error
         if (error.code === "IDEMPOTENCY_KEY_REUSED") throw changed
         await setDescription(service.db, key, "Requested a refund, which holdfast refused")
+        if (part.goodwill && (error.code === "UNSUPPORTED" || error.problem.field === "/goodwill")) {
+            throw new Refusal("Nothing was refunded. Goodwill needs data format 8. Ask your administrator to raise it, or refund "
+                + "without the mark.", 409)
+        }
         throw new Refusal(`Nothing was refunded. ${error.problem.detail ?? error.problem.title}`, 409)
     }
 }

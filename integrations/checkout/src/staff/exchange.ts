@@ -1,5 +1,6 @@
 /** Support changes a buyer's size. holdfast replaces the order with a new one, and its event causes the buyer's mail. */
 import { HoldfastError, OutcomeUnknownError } from "@holdfast/client"
+import { describeDeduction } from "./deduction.js"
 import { descriptionOf, recordAction, setDescription } from "./history.js"
 import { Refusal } from "./input.js"
 import type { Visit } from "./layout.js"
@@ -34,9 +35,10 @@ export async function changeSize({ service, staff, field }: Visit, details: Orde
     await recordAction(service.db, staff, paid_with, REQUESTED, key)
     try {
         const body = { lines, restock, waive_difference: field("waive") !== "" }
-        const { order_id } = await service.holdfast.call("exchangeOrder",
+        const { order_id, deduction } = await service.holdfast.call("exchangeOrder",
             { path: { order: order.order_id }, body, idempotencyKey: key })
-        await setDescription(service.db, key, `${CHANGED} ${count} × ${from} to ${to}${field("waive") && ", without a surcharge"}`)
+        await setDescription(service.db, key, `${CHANGED} ${count} × ${from} to ${to}${field("waive") && ", without a surcharge"}`
+            + describeDeduction(deduction, details))
         return order_id
     } catch (error) {
         if (error instanceof OutcomeUnknownError) throw new Refusal("holdfast has not confirmed the change. Check the order.", 503)

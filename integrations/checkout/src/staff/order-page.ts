@@ -4,6 +4,7 @@ import { html, type Html } from "../web/html.js"
 import { formatTime } from "../words/index.js"
 import { ACTIONS, hasReceipt } from "./actions.js"
 import { addMissingKeys, ADDRESS_FIELDS, ADDRESS_LABELS, keysOf, REQUIRED_FIELDS, sharedPlaces } from "./addresses.js"
+import { hasDeduction } from "./deduction.js"
 import { historyOf } from "./history.js"
 import type { Refusal } from "./input.js"
 import { hidden, orderLink, postForm, section, sendStaffPage, warning, type Visit } from "./layout.js"
@@ -149,7 +150,8 @@ ${form.input("reason", "Reason (optional)")}${form.checkbox("restock", "Put the 
     const amount = part.input("amount", html`Amount in ${sale.currency}
 <small>If it is empty, the units' price is refunded, and with the last unit all that remains.</small>`,
     "", html`inputmode="decimal"`)
-    return html`${part.render("Refund this part", html`${units}${amount}${common(part)}`, "Refund a part")}
+    const goodwill = part.checkbox("goodwill", "Goodwill: do not deduct this amount from a later return")
+    return html`${part.render("Refund this part", html`${units}${amount}${goodwill}${common(part)}`, "Refund a part")}
 ${all.render(`Refund ${moneyOf(paid.amount - paid.refunded_amount, sale)}`, common(all), "Refund everything")}`
 }
 
@@ -159,7 +161,8 @@ function paymentSection(visit: Visit, details: OrderDetails): Html {
     return section("Payment", html`<table>
 ${paid.lines.map(line => row(`${line.quantity} × ${articleName(sale, line.sku)}`, line.quantity * line.unit_price))}
 ${paid.extras?.map(extra => row(extra.label, extra.amount))}
-<tfoot>${row("Total", paid.amount)}${paid.refunded_amount > 0 && row("Refunds recorded", paid.refunded_amount)}</tfoot></table>
+<tfoot>${row("Total", paid.amount)}${paid.refunded_amount > 0 && row("Refunds recorded", paid.refunded_amount)}
+${paid.goodwill_amount !== undefined && row("Marked as goodwill", paid.goodwill_amount)}</tfoot></table>
 ${payment_intent !== null && html`<small>At Stripe: ${payment_intent}</small>`}
 ${hasReceipt(details) && new ActionForm(visit, details, "receipt").render("Resend the receipt")}
 ${isCurrent(details) && refundForms(visit, details)}`)
@@ -171,12 +174,18 @@ async function historySection({ service }: Visit, { paid_with }: OrderDetails): 
     return items.length > 0 && section("History", html`<ul>${items}</ul>`)
 }
 
+async function deductionWarning({ service }: Visit, { paid_with }: OrderDetails): Promise<Html | false> {
+    const newest = (await historyOf(service.db, paid_with)).at(-1)?.description ?? ""
+    return hasDeduction(newest) && warning(newest)
+}
+
 export async function sendOrderPage(visit: Visit, details: OrderDetails, refusal?: Refusal): Promise<void> {
     const { order, sale, hold } = details
     const done = ACTIONS.get(visit.field("done"))?.done
     const support = visit.staff.roles.includes("support")
     sendStaffPage(visit, `Order ${order.order_id}`, html`
 ${refusal && html`<p role="alert">${refusal.message}</p>`}${done && html`<p role="status">${done}</p>`}
+${done && support && await deductionWarning(visit, details)}
 <p><mark>${statusOf(details)}</mark> ${titleOf(sale)}, ${formatTime("en", new Date(order.created_at))}</p>
 ${order.reference && html`<p>Reference: ${order.reference}</p>`}
 ${order.replaces && html`<p>It replaces ${orderLink(visit, order.replaces)}.</p>`}

@@ -1482,6 +1482,8 @@ export interface paths {
          *
          *     - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
          *       with `REFUND_TOO_LARGE`.
+         *     - After a price cut, earlier refunds can lower the refund of `lines`. From format 8 on, the response then has a
+         *       `deduction`, and you can prevent it by marking those refunds as `goodwill` (docs/guides/refunds.md).
          *     - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
          *       `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
          *     - Since format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote
@@ -3596,6 +3598,16 @@ export interface components {
             extras_version?: number;
             /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
             exchanges_closed?: boolean;
+            /**
+             * Format: int64
+             * @description the total of the refunds that were marked as goodwill, including failed ones; absent if there are none
+             */
+            goodwill_amount?: number;
+            /**
+             * Format: int64
+             * @description from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
+             */
+            strike_id?: number;
         };
         OrderChanged: {
             /** @description the order */
@@ -3708,6 +3720,8 @@ export interface components {
              * @description if the old order was paid: the difference to return to the buyer
              */
             refunded_now?: number;
+            /** @description from data format 8 on: present if earlier refunds have lowered `refunded_now` */
+            deduction?: components["schemas"]["Deduction"];
         };
         OrderRefund: {
             /** @description refunds these units at their price less their share of the discounts, up to the money that remains. From data format 7 on, a price cut that was refunded can lower that amount. They no longer count as sold or against the user's limits */
@@ -3727,6 +3741,8 @@ export interface components {
             amount?: number;
             /** @description puts the refunded units back on sale; with `amount`, it needs `lines`; default: false */
             restock?: boolean;
+            /** @description from data format 8 on: the refund is not deducted from a later return or exchange while the order holds enough money. It needs `amount`, and cannot have `lines`; default: false */
+            goodwill?: boolean;
             /** @description why you make this change, as free text */
             reason?: string;
         };
@@ -3746,6 +3762,19 @@ export interface components {
              * @description the total of all refunds of the order
              */
             refunded_amount?: number;
+            /** @description from data format 8 on: present if earlier refunds have lowered `refunded_now` */
+            deduction?: components["schemas"]["Deduction"];
+        };
+        Deduction: {
+            /**
+             * Format: int64
+             * @description how much less is refunded than was paid, in minor units
+             */
+            amount: number;
+            /** @description `PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if the order holds no more money */
+            reason: string;
+            /** @description an explanation for staff; its wording can change */
+            detail: string;
         };
         /** @description send exactly one of the two fields */
         OrderExtend: {
@@ -4170,6 +4199,8 @@ export interface components {
                 }[];
                 /** @description whether the units went back on sale */
                 restocked: boolean;
+                /** @description true if the refund was marked as goodwill; absent otherwise */
+                goodwill?: boolean;
                 /** @description the name of an API key, `ctl` for `holdfastctl`, or `platform` for the payment platform */
                 by?: string;
             }[];
@@ -4890,6 +4921,16 @@ export interface components {
             /** @description true if the shop has closed the order to its buyer's exchanges; absent otherwise */
             exchanges_closed?: boolean;
             /**
+             * Format: int64
+             * @description the total of the refunds that were marked as goodwill, including failed ones; absent if there are none
+             */
+            goodwill_amount?: number;
+            /**
+             * Format: int64
+             * @description from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
+             */
+            strike_id?: number;
+            /**
              * Format: date-time
              * @description the time of the event
              */
@@ -4988,6 +5029,16 @@ export interface components {
             exchanges_closed?: boolean;
             /**
              * Format: int64
+             * @description the total of the refunds that were marked as goodwill, including failed ones; absent if there are none
+             */
+            goodwill_amount?: number;
+            /**
+             * Format: int64
+             * @description from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
+             */
+            strike_id?: number;
+            /**
+             * Format: int64
              * @description the amount of this refund; negative after a failed refund or a won dispute
              */
             refunded_now: number;
@@ -4998,6 +5049,8 @@ export interface components {
             refunded_amount: number;
             /** @description whether the units went back on sale */
             restocked: boolean;
+            /** @description true if the refund was marked as goodwill; absent otherwise */
+            goodwill?: boolean;
             /** @description an API key's name, ctl for holdfastctl, platform for the payment platform; absent if the buyer acted */
             by?: string;
             /** @description the reason given */
@@ -5238,7 +5291,7 @@ export interface components {
              */
             type: "order.partially_refunded";
         };
-        /** @description `pay_by`, `reference`, `note`, `extras`, `payment_pending`, `exchanges_closed` or `replaced_by` changed, but not the status. Refunded units and amounts are absent, so keep those of earlier events */
+        /** @description `pay_by`, `reference`, `note`, `extras`, `payment_pending`, `exchanges_closed`, `strike_id` or `replaced_by` changed, but not the status. Refunded units and amounts are absent, so keep those of earlier events */
         OrderUpdatedEvent: components["schemas"]["OrderEventFields"] & {
             /** @enum {string} */
             type: "order.updated";

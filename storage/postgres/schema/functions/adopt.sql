@@ -71,6 +71,7 @@ BEGIN
             extras = r.payload -> 'extras', payment_pending = (r.payload ->> 'payment_pending')::boolean,
             extras_version = (r.payload ->> 'extras_version')::bigint,
             exchanges_closed = (r.payload ->> 'exchanges_closed')::boolean,
+            goodwill_amount = (r.payload ->> 'goodwill_amount')::bigint, strike_id = (r.payload ->> 'strike_id')::bigint,
             restocked = CASE WHEN r.type <> 'order.exchanged' THEN (r.payload ->> 'restocked')::boolean END,
             reason = CASE WHEN r.type = 'order.refunded' THEN r.payload ->> 'reason' END
         FROM rewound r WHERE r.id = o.id AND r.shard = o.shard;

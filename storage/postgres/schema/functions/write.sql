@@ -58,7 +58,7 @@ BEGIN
 END $$;
 
 -- Changes of orders that are already there, one per order, only ever forward. Of an order that is refunded everything is. If a
--- payment is still under way, or exchanges are still closed, put_totals says so afterwards.
+-- payment is still under way, exchanges are still closed, or the strike stays, put_totals says so afterwards.
 CREATE OR REPLACE FUNCTION holdfast.change_orders(
     ids bigint[], shards integer[], statuses holdfast.order_status[], versions bigint[], times timestamptz[],
     indexes bigint[], restocks boolean[], reasons text[]) RETURNS void
@@ -70,7 +70,7 @@ DECLARE
 BEGIN
     UPDATE holdfast.orders o
         SET status = c.status, version = c.version, changed_at = c.time, changed_index = c.index, payment_pending = NULL,
-            exchanges_closed = NULL, restocked = coalesce(c.restocked, o.restocked),
+            exchanges_closed = NULL, strike_id = NULL, restocked = coalesce(c.restocked, o.restocked),
             reason = CASE WHEN c.restocked IS NULL THEN o.reason ELSE c.reason END, -- of the last refund
             refunded_amount = CASE WHEN c.status = 'refunded' THEN o.amount ELSE o.refunded_amount END
         FROM unnest(ids, shards, statuses, versions, times, indexes, restocks, reasons)
@@ -101,6 +101,7 @@ BEGIN
     UPDATE holdfast.orders o
         SET amount = c.amount, extras = c.extras, paid_with = c.paid_with, payment_pending = c.payment_pending,
             extras_version = c.extras_version, exchanges_closed = c.exchanges_closed,
+            goodwill_amount = c.goodwill_amount, strike_id = c.strike_id,
             refunded_amount = coalesce(c.refunded_amount, CASE WHEN o.status = 'refunded' THEN c.amount ELSE o.refunded_amount END),
             pay_by = coalesce('epoch'::timestamptz + c.pay_by_ms * interval '1 ms', o.pay_by),
             reference = CASE WHEN c.pay_by_ms IS NULL THEN o.reference ELSE c.reference END,
@@ -109,11 +110,13 @@ BEGIN
         FROM jsonb_to_recordset(totals)
             AS c(id bigint, shard integer, amount bigint, extras jsonb, paid_with bigint, payment_pending boolean,
                  extras_version bigint, exchanges_closed boolean, refunded_amount bigint, pay_by_ms bigint, reference text,
-                 replaced_by bigint, note text)
+                 replaced_by bigint, note text, goodwill_amount bigint, strike_id bigint)
         WHERE o.id = ANY (ARRAY[c.id]) AND o.shard = c.shard AND holdfast.is_within(o.shard, span)
           AND (c.refunded_amount IS NOT NULL OR c.pay_by_ms IS NOT NULL
-               OR (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version, o.exchanges_closed)
-                  IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version, c.exchanges_closed));
+               OR (o.amount, o.extras, o.paid_with, o.payment_pending, o.extras_version, o.exchanges_closed,
+                   o.goodwill_amount, o.strike_id)
+                  IS DISTINCT FROM (c.amount, c.extras, c.paid_with, c.payment_pending, c.extras_version, c.exchanges_closed,
+                                    c.goodwill_amount, c.strike_id));
     IF totals @? '$[*].units' THEN
         UPDATE holdfast.order_lines l SET refunded = c.units[l.line]
             FROM jsonb_to_recordset(totals) AS c(id bigint, shard integer, units integer[])
@@ -264,7 +267,7 @@ LANGUAGE sql STABLE AS $$
                   FROM jsonb_array_elements(x.payload -> 'lines') WITH ORDINALITY AS y(line, at)) l
             WHERE l.quantity <> 0),
            coalesce((x.payload ->> 'restocked')::boolean, false), x.payload ->> 'reason', x.created_at,
-           x.payload ->> 'by', x.log_index
+           x.payload ->> 'by', x.log_index, x.payload ? 'goodwill'
 $$;
 
 -- Its former name, on which a view of the shop may depend.
@@ -289,7 +292,8 @@ BEGIN
         WHERE holdfast.is_within(c.shard, span)
     ), kept AS (
         INSERT INTO holdfast.refunds
-            SELECT order_id, sequence, shard, amount, currency, units, restocked, reason, refunded_at, refunded_by, log_index
+            SELECT order_id, sequence, shard, amount, currency, units, restocked, reason, refunded_at, refunded_by, log_index,
+                   goodwill
             FROM events ON CONFLICT DO NOTHING
     ), paid AS MATERIALIZED (
         SELECT e.sequence, e.shard, p.payment_id FROM events e CROSS JOIN LATERAL (

@@ -40,6 +40,8 @@ static void compare_totals(struct run *r, const struct event_view *v, const stru
     EXPECT(r, v->order.payment_pending == x->payment_pending, "event");
     EXPECT(r, v->order.extras_version == x->extras_version, "event");
     EXPECT(r, v->order.exchanges_closed == x->exchanges_closed, "event");
+    EXPECT(r, v->order.goodwill_amount == x->goodwill_amount, "event");
+    EXPECT(r, v->order.strike_id == x->strike_id, "event");
     EXPECT(r, v->order.paid_with == m->orders[x->order].paid_with, "event");
     check_event_books(r, v);
 }

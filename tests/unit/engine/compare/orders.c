@@ -17,6 +17,8 @@ void compare_order(struct run *r, int i)
     EXPECT(r, v.refunded_amount == o->refunded && v.rehearsal == o->rehearsed, "order");
     EXPECT(r, v.from_line == o->from_line, "order");
     EXPECT(r, v.exchanges_closed == o->exchanges_closed, "order");
+    EXPECT(r, v.goodwill_amount == o->goodwill_amount, "order");
+    EXPECT(r, v.strike_id == o->strike_id, "order");
     EXPECT(r, strcmp(v.currency, o->currency) == 0, "order");
     EXPECT(r, str_equal(v.user, m->users[o->user].id), "order");
     EXPECT(r, str_equal(v.sale, m->sales[o->sale].now.id), "order");

@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""Goodwill and strikes reach PostgreSQL, and still count after their orders have left memory.
+
+Usage: goodwill.py BUILD      Each test builds on what the earlier ones left.
+"""
+import contextlib
+import json
+
+import harness
+from clients.times import at
+from clusters.persisting import cluster_with_postgres, wait_persisted
+from holdfastctl import REFUSED, USAGE
+from skips import require_postgres
+from time_jump import DAY_MS, TimeJump
+
+BUILD = harness.build()
+SHIRT = {"lines": [{"sku": "shirt", "quantity": 1}]}
+SCRATCH = {"amount": 2000, "goodwill": True}
+
+
+class Shop:
+    """Four buyers have paid for a coat and a shirt, whose price was then cut. Two have not paid yet."""
+
+    def __init__(self, cluster, database, url):
+        self.cluster, self.stage, self.database, self.url = cluster, cluster.stage, database, url
+        self.time = TimeJump(BUILD, cluster)
+        for sku in ("coat", "shirt"):
+            self.stage.put_sku(sku, 100)
+        self.stage.put_sale("S", ["coat", "shirt"], closes_at=at(3600), strikes_max=1, payment_timeout_ms=1_800_000)
+        cluster.ctl("sale", "put", "S", "--offer", "coat=10000", "--offer", "shirt=3000")
+        self.orders = {user: cluster.ctl_json("order", "place", "S", "--user", user, "--line", "coat", "--line", "shirt")["id"]
+                       for user in ("ann", "bob", "cy", "di", "timely", "short")}
+        for user in ("ann", "bob", "cy", "di"):
+            self.post(user, "pay", {"payment_id": user, "amount": 13000, "currency": "EUR"})
+        self.paid_at = at(0)
+        cluster.ctl("sale", "put", "S", "--offer", "coat=10000", "--offer", "shirt=1000")
+
+    def post(self, user, action, body, status=200):
+        return self.stage.expect(status, "POST", f"/v1/orders/{self.orders[user]}/{action}", body, who="admin", listener="admin",
+                                 key="-".join((user, action, *body))).json
+
+    def get(self, path, status=200):
+        return self.stage.expect(status, "GET", path, who="admin", listener="admin").json
+
+    def rows(self, query):
+        wait_persisted(self.cluster)
+        return self.database.sql(query, self.url).splitlines()
+
+    def forget(self):
+        self.time.forward(2 * DAY_MS)
+        self.cluster.wait("the orders have left memory", lambda: self.cluster.node(1).status()["orders"] == 0)
+
+
+def test_refusals(shop):
+    order = shop.orders["ann"]
+    assert shop.post("ann", "refund", SCRATCH, 501)["code"] == "UNSUPPORTED"
+    shop.cluster.ctl("order", "refund", order, "--amount", 2000, "--goodwill", status=REFUSED, says="format")
+    shop.cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
+    for body in ({"goodwill": True}, {**SHIRT, "goodwill": True}, {**SHIRT, **SCRATCH}, {"amount": 1, "goodwill": "yes"}):
+        assert shop.post("ann", "refund", body, 400)["field"] == "/goodwill", body
+    for options in ((), ("--line", "shirt", "--amount", 1)):
+        shop.cluster.ctl("order", "refund", order, "--goodwill", *options, status=USAGE, says="--goodwill needs --amount")
+    assert shop.get(f"/v1/orders/{order}")["refunded_amount"] == 0
+
+
+def test_the_mark_is_stored(shop):
+    shop.post("ann", "refund", SCRATCH)
+    for user in ("bob", "cy", "di"):
+        shop.post(user, "refund", {"amount": 2000, "goodwill": False})
+    assert shop.rows("""SELECT user_id, goodwill_amount, goodwill, payload -> 'goodwill', payload -> 'goodwill_amount'
+                        FROM holdfast.refunds r JOIN holdfast.outbox USING (sequence) JOIN holdfast.orders o ON o.id = order_id
+                        ORDER BY 1 LIMIT 2""") == ["ann|2000|t|true|2000", "bob||f||"]
+    for user, mark in (("ann", True), ("bob", None)):
+        assert [refund.get("goodwill") for refund in shop.get(f"/v1/orders/{shop.orders[user]}/payments")["refunds"]] == [mark]
+
+
+def test_returns_days_later(shop):
+    shop.time.forward(DAY_MS)
+    shop.cluster.wait("the strikes", lambda: len(shop.get("/v1/denylist")["items"]) == 2)
+    shop.forget()
+    assert shop.get(f"/v1/orders/{shop.orders['ann']}")["goodwill_amount"] == 2000
+    marked = shop.post("ann", "refund", SHIRT)
+    assert marked["refunded_now"] == 3000 and "deduction" not in marked, marked
+
+    unmarked = shop.post("bob", "refund", SHIRT)
+    deduction = unmarked["deduction"]
+    assert (unmarked["refunded_now"], deduction["amount"], deduction["reason"]) == (1000, 2000, "PRICE_CUT"), unmarked
+    assert shop.post("bob", "refund", SHIRT) == unmarked
+    assert shop.post("cy", "exchange", {"lines": [{"sku": "coat", "quantity": 1}]}, 201)["deduction"] == deduction
+    done = shop.cluster.ctl("order", "refund", shop.orders["di"], "--line", "shirt", "-o", "json", says="20.00 EUR was deducted")
+    assert json.loads(done.stdout)["deduction"] == deduction
+
+    # Staff who follow the advice end where the mark would have led.
+    shop.cluster.ctl("order", "refund", shop.orders["di"], "--amount", "20.00", "--goodwill")
+    for user in ("ann", "di"):
+        last = shop.cluster.ctl_json("order", "refund", shop.orders[user], "--line", "coat")
+        assert (last["refunded_now"], last["deduction"]["reason"]) == (8000, "NO_MONEY_LEFT"), last
+
+
+def test_payments_days_later_lift_the_denials(shop):
+    struck = "SELECT user_id FROM holdfast.orders WHERE strike_id IS NOT NULL ORDER BY 1"
+    assert shop.rows(struck) == ["short", "timely"]
+    payment = {"currency": "EUR", "paid_at": shop.paid_at}
+    assert shop.post("timely", "pay", {**payment, "payment_id": "timely", "amount": 13000})["status"] == "paid"
+    assert shop.post("short", "pay", {**payment, "payment_id": "short", "amount": 12999}, 422)["code"] == "AMOUNT_MISMATCH"
+    assert shop.get("/v1/denylist")["items"] == []
+    assert shop.rows(struck) == []
+    shop.cluster.ctl("audit", "--postgres-url", shop.url)
+
+
+if __name__ == "__main__":
+    require_postgres()
+    with cluster_with_postgres(BUILD, "--shards", "4") as PARTS:
+        SHOP = Shop(*PARTS)
+        harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))
