@@ -85,7 +85,7 @@ export function warningsAboutSale(service: Service, sale: Sale): string[] {
 
 export async function warningsAboutSales(service: Service): Promise<string[]> {
     const warnings = []
-    for await (const { id, phase } of service.holdfast.list("listSales", {})) {
+    for await (const { id, phase } of service.sales.list()) {
         const sale = phase === "closed" ? undefined : await service.sales.get(id)
         if (sale) warnings.push(...checkSale(service, sale).map(({ problem, cure }) => `Sale ${id} ${problem} ${cure}`.trim()))
     }

@@ -1,4 +1,7 @@
-/** Sales and their branding, cached so that a crowd that signs in costs holdfast almost nothing. */
+/**
+ * Sales and their branding, cached so that a crowd that signs in costs holdfast almost nothing.
+ * A catalogue belongs to the shop's own system, so the service treats it and its orders as if they did not exist.
+ */
 import type { Holdfast, Schemas } from "@holdfast/client"
 import type { Brand } from "./brand.js"
 import { unlessMissing } from "./errors.js"
@@ -13,6 +16,8 @@ export function isSaleId(text: string): boolean {
 
 export class Sales {
     private readonly cache = new Map<string, { sale: Promise<Sale | undefined>, until: number }>()
+    /** A sale never changes its kind. */
+    private readonly kinds = new Map<string, { isCatalogue: boolean }>()
     /** For pages and mails without a sale. The service's key can read the shop's branding only as part of a sale's. */
     shopBrand: Brand = {}
 
@@ -30,6 +35,32 @@ export class Sales {
         return sale
     }
 
+    async* list(query: { consistency?: "strong" } = {}): AsyncGenerator<Schemas["Sale"]> {
+        for await (const sale of this.holdfast.list("listSales", { query: { ...query, limit: 500 } })) {
+            this.rememberKind(sale)
+            if (!sale.catalogue) yield sale
+        }
+    }
+
+    async isCatalogue(id: string, signal?: AbortSignal): Promise<boolean> {
+        if (!this.kinds.has(id)) {
+            this.rememberKind(await unlessMissing(this.holdfast.call("getSale", { path: { sale: id }, signal })))
+        }
+        return this.kinds.get(id)?.isCatalogue ?? false
+    }
+
+    async withoutCarts(orders: Schemas["Order"][]): Promise<Schemas["Order"][]> {
+        const kept = []
+        for (const order of orders) {
+            if (!await this.isCatalogue(order.sale_id)) kept.push(order)
+        }
+        return kept
+    }
+
+    private rememberKind(sale: Schemas["Sale"] | undefined): void {
+        if (sale) this.kinds.set(sale.id, { isCatalogue: sale.catalogue ?? false })
+    }
+
     private async fetch(id: string): Promise<Sale | undefined> {
         const path = { sale: id }
         const [sale, page] = await Promise.all([unlessMissing(this.holdfast.call("getSale", { path })),
@@ -39,7 +70,8 @@ export class Sales {
             const overridden = Object.entries(this.shopBrand).filter(([name]) => page.own?.includes(name))
             this.shopBrand = Object.fromEntries([...inherited, ...overridden])
         }
-        return sale && { ...sale, page: page ?? {} }
+        this.rememberKind(sale)
+        return sale && !sale.catalogue ? { ...sale, page: page ?? {} } : undefined
     }
 }
 

@@ -47,6 +47,7 @@ export class HoldfastRoutes {
             this.holdfast.call("getOrder", { path: { order: reservationId }, query: { consistency: "strong" } }),
             this.holdfast.call("getSale", { path: { sale: claims.sale_id } }),
         ]).catch(cause => { throw new HttpException("The reservation cannot be checked. Try again.", 503, { cause }) })
+        if (sale.catalogue) throw new HttpException("This reservation does not belong to a drop.", 409)
         // Vendure stores all currencies with the same decimal places, and holdfast each with its own.
         if (sale.currency_decimals !== (this.config.entityOptions.moneyStrategy.precision ?? 2)) {
             throw new HttpException(`The precision of the shop's MoneyStrategy does not fit ${sale.currency}.`, 409)

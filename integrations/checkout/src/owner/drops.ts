@@ -16,7 +16,8 @@ export async function findDrop({ holdfast }: Service, id: string): Promise<Drop 
     let etag = ""
     const onHeaders = (headers: Headers) => void (etag = headers.get("etag") ?? "")
     const sale = await unlessMissing(holdfast.call("getSale", { ...request, onHeaders }))
-    return sale && { ...sale, etag, page: await holdfast.call("getSalePage", request) }
+    if (!sale || sale.catalogue) return undefined
+    return { ...sale, etag, page: await holdfast.call("getSalePage", request) }
 }
 
 export async function requireDrop(service: Service, id: string): Promise<Drop> {

@@ -24,11 +24,11 @@ async function limitWarnings({ service }: Visit): Promise<Html[]> {
 }
 
 export async function showDrops(visit: Visit): Promise<void> {
-    const { service: { holdfast, db, config }, field } = visit
+    const { service: { db, config }, field } = visit
     const { rows } = await db.query<{ sale_id: string }>("SELECT sale_id FROM checkout.call_offs")
     const calledOff = new Set(rows.map(row => row.sale_id))
     const sales: Sale[] = []
-    for await (const sale of holdfast.list("listSales", { query: { consistency: "strong" } })) sales.push(sale)
+    for await (const sale of visit.service.sales.list({ consistency: "strong" })) sales.push(sale)
     sales.sort((a, b) => b.opens_at.localeCompare(a.opens_at))
     const sections = ["Published", "Drafts", "Rehearsals", "Past"].flatMap(group => {
         const items = sales.filter(sale => groupOf(sale, calledOff.has(sale.id)) === group).map(sale => html`<li>

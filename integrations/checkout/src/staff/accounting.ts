@@ -86,6 +86,7 @@ export async function unacceptedPayments(service: Service, sale: Sale | undefine
     for await (const payment of service.holdfast.list("listPayments", { query: { state: "to_return", limit: 500 } })) {
         if (payment.reason === "LATE") continue
         const order = payment.order_id ? await service.order(payment.order_id) : undefined
+        if (order && await service.sales.isCatalogue(order.sale_id)) continue
         if (!sale || order?.sale_id === sale.id) rejected.set(payment.payment_id, rejectedRow(payment, order ?? {}, false))
     }
     const { rows: sessions } = await service.db.query<SessionRow & { progress: Progress }>(`
@@ -109,7 +110,7 @@ export async function unacceptedPayments(service: Service, sale: Sale | undefine
 /** Without a sale, the file covers all sales. */
 export async function accountingFile(service: Service, sale: Sale | undefined): Promise<Buffer[]> {
     const decimals = new Map<string, number | undefined>()
-    for await (const { currency, currency_decimals } of service.holdfast.list("listSales", {})) {
+    for await (const { currency, currency_decimals } of service.sales.list()) {
         decimals.set(currency, currency_decimals)
     }
     const { rejected, late } = await unacceptedPayments(service, sale)

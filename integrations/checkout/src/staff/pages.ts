@@ -20,7 +20,7 @@ export async function sendStartPage(visit: Visit): Promise<void> {
     if (roles.every(role => role === "owner")) return visit.response.redirect(303, `${service.config.url}/staff/drops`)
     const item = (path: string, text: string) => html`<li><a href="${service.config.url}${path}">${text}</a></li>`
     const sales = []
-    for await (const { id, title, rehearsal, draft } of service.holdfast.list("listSales", {})) {
+    for await (const { id, title, rehearsal, draft } of service.sales.list()) {
         if (!rehearsal && !draft) sales.unshift({ id: encodeURIComponent(id), name: title ? `${title} (${id})` : id })
     }
     const sections = []

@@ -20,12 +20,17 @@ interface Match {
 
 const MATCHES_PER_PAGE = 25
 const ORDERS_PER_MATCH = 100
+/** One user ID can own all carts of a catalogue. */
+const SKIPPED_CARTS_MAX = 2000
 
 async function listOrders(service: Service, query: { user_id: string } | { reference: string }): Promise<Order[]> {
     const orders = []
+    let carts = 0
     try {
         for await (const order of service.holdfast.list("listOrders", { query })) {
-            if (orders.push(order) === ORDERS_PER_MATCH) break
+            if (await service.sales.isCatalogue(order.sale_id)) carts++
+            else orders.push(order)
+            if (orders.length === ORDERS_PER_MATCH || carts === SKIPPED_CARTS_MAX) break
         }
     } catch (error) {
         // Not every text can be a user ID or a reference.
@@ -38,7 +43,7 @@ async function listOrders(service: Service, query: { user_id: string } | { refer
 async function ordersOf(service: Service, { order_id, user_id }: Match): Promise<Order[]> {
     if (user_id) return listOrders(service, { user_id })
     const order = order_id && await service.order(order_id)
-    if (!order) return []
+    if (!order || await service.sales.isCatalogue(order.sale_id)) return []
     const successor = order.replaced_by && await service.order(order.replaced_by)
     return successor ? [successor, order] : [order]
 }

@@ -119,7 +119,7 @@ export interface UploadReport {
 
 async function shipEntry(service: Service, staff: Staff, entry: Entry): Promise<boolean> {
     const order = await service.order(entry.order)
-    if (!order) throw new Refusal("There is no such order.")
+    if (!order || await service.sales.isCatalogue(order.sale_id)) throw new Refusal("There is no such order.")
     const record = (await recordsOf(service.db, [order]))[0]!
     if (record.shipped_at) {
         // An erased buyer has no parcels to compare with.

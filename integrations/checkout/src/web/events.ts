@@ -107,6 +107,13 @@ async function orderChanged(service: Service, event: HoldfastEvent, order: strin
     }
 }
 
+const LOOKUP_MS = 1000
+
+/** It only saves work, because the jobs ignore catalogues too. So an event is accepted even while holdfast does not respond. */
+function isAboutCart({ sales }: Service, sale: string): Promise<boolean> {
+    return sales.isCatalogue(sale, AbortSignal.timeout(LOOKUP_MS)).catch(() => false)
+}
+
 async function handle(service: Service, event: HoldfastEvent): Promise<void> {
     if (event.type === "sale.changed") {
         await saleChanged(service, event.sale)
@@ -116,7 +123,7 @@ async function handle(service: Service, event: HoldfastEvent): Promise<void> {
     if (event.type === "payment.returned" && event.returned_by !== "platform") {
         await reconcileSoon(service, "payment_intent", event.payment)
     }
-    if (!("user" in event && "order" in event && event.order)) return
+    if (!("user" in event && "order" in event && event.order) || await isAboutCart(service, event.sale)) return
     if (event.type !== "order.placed") await orderChanged(service, event, event.order)
     const gainsUnits = ["order.placed", "order.paid", "order.exchange_placed"].includes(event.type)
     if (gainsUnits && await findCallOff(service.db, event.sale)) {

@@ -11,10 +11,10 @@ const SALES_MAX = 100
 const HEADERS = { "Cache-Control": "public, max-age=10, stale-while-revalidate=5", Vary: "Accept, Accept-Language" }
 
 /** In the order of their opening, with those that are sold out last. */
-async function readSales({ holdfast, sales }: Service): Promise<Sale[]> {
+async function readSales({ sales }: Service): Promise<Sale[]> {
     const listed = []
     let newest = ""
-    for await (const sale of holdfast.list("listSales", { query: { limit: 500 } })) {
+    for await (const sale of sales.list()) {
         newest = sale.id
         if (!sale.draft && !sale.rehearsal && sale.phase !== "closed") listed.push(sale)
     }
