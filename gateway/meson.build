@@ -15,7 +15,7 @@ subdir('api/definition')
 pages_c = custom_target('pages', output: 'page_files.c',
   depend_files: files('pages/pack.py', 'pages/sale/calendar.js', 'pages/sale/clock.js', 'pages/dashboard/dashboard.css', 'pages/dashboard/dashboard.html', 'pages/dashboard/dashboard.js',
     'pages/dashboard/api.js', 'pages/dashboard/charts.js', 'pages/dashboard/checkout.js',
-    'pages/dashboard/history.js', 'pages/dashboard/machines.js',
+    'pages/dashboard/history.js', 'pages/dashboard/sale-list.js', 'pages/dashboard/machines.js',
     'pages/dashboard/orders.js', 'pages/dashboard/parts.js', 'pages/dashboard/question.js', 'pages/dashboard/sales.js',
     'pages/dashboard/exchange.js', 'pages/dashboard/refund.js', 'pages/dashboard/verdict.js',
     'pages/sale/draw.js', 'pages/sale/element.js', 'pages/sale/form.js', 'pages/sale/gateway.js', 'pages/sale/holdfast-sale.js',

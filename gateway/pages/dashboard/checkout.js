@@ -45,4 +45,8 @@ export async function readSinks() {
     return items
 }
 
-export const refundAdvice = order => order?.status === "refund_due" && advice !== BY_STAFF ? INSTEAD_OF_CHECKOUT : advice
+/* The service takes no payments for a catalogue. */
+export function refundAdvice(order, sale) {
+    if (sale?.catalogue) return BY_STAFF
+    return order?.status === "refund_due" && advice !== BY_STAFF ? INSTEAD_OF_CHECKOUT : advice
+}

@@ -10,7 +10,8 @@ import { readChanges, showHistory } from "./history.js"
 import { needsOfSinks, readMoney, showEvents, showMoney, showNodes } from "./machines.js"
 import "./orders.js"
 import { $, clock, now, put, setClock } from "./parts.js"
-import { readSales, showSales, titleOf } from "./sales.js"
+import { readSales } from "./sale-list.js"
+import { shownSales, showSales, titleOf } from "./sales.js"
 import { judge, showVerdict } from "./verdict.js"
 
 const PAUSE_MS = 2000, SLOWLY = 5 /* rounds */
@@ -55,7 +56,7 @@ async function showReadiness() {
 /* While the cluster is in trouble, this takes longer than a round: the first line does not wait for it. */
 async function readRest() {
     if (may("GET /v1/sales")) {
-        sales = await readSales()
+        sales = await readSales(shownSales)
         showSales(sales, refresh)
     }
     if (round++ % SLOWLY === 0) {

@@ -1,15 +1,18 @@
 /* Exchange and hand-over: asks for the new articles or the new buyer, then confirms what happens to the units and the money. */
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
-import { $, list, make, put } from "./parts.js"
+import { $, count, list, make, put } from "./parts.js"
 import { change, confirm, showDialog, tell } from "./question.js"
 
 const SINGLE_UNITS_MAX = 10 /* with more units, one choice stands for a whole order line */
+const NAMED_LINES_MAX = 8
 
 export const heldLines = order => order.lines.map(line => ({ ...line, quantity: line.quantity - (line.refunded ?? 0) })).filter(line => line.quantity > 0)
 export const deductionText = ({ deduction }, sum) => deduction ? ` ${sum(deduction.amount)} was deducted. ${deduction.detail}` : ""
 export const unitsOf = lines => lines.reduce((sum, line) => sum + line.quantity, 0)
 export const articleOf = (line, sale) => (line.quantity > 1 ? `${line.quantity} × ` : "") + (sale?.offers.find(o => o.sku === line.sku)?.title || line.sku)
+export const isLong = lines => lines.length > NAMED_LINES_MAX
+export const articlesOf = (lines, sale) => isLong(lines) ? `${count(unitsOf(lines), "unit")} of ${lines.length} articles` : list(lines.map(line => articleOf(line, sale)))
 
 function merge(lines) {
     const units = new Map()
@@ -17,27 +20,37 @@ function merge(lines) {
     return [...units].map(([sku, quantity]) => ({ sku, quantity }))
 }
 
+/* Gives the new buyer, which can be empty, or null after Go back. */
+async function showChoices(name, choices) {
+    const d = $(".exchange"), user = d.querySelector("input")
+    put(d.querySelector("h2"), `Exchange ${name}`)
+    d.querySelector("p").replaceChildren(...choices)
+    user.value = ""
+    d.querySelector("[type=button]").onclick = () => d.close() /* Enter in the field continues */
+    return await showDialog(d) ? user.value.trim() : null
+}
+
 /* Gives {lines, user}, or null after Go back. prices: by SKU. */
 async function choose(name, held, sale, prices, sum) {
-    const d = $(".exchange"), user = d.querySelector("input")
+    if (sale.catalogue) {
+        const user = await showChoices(name, ["A catalogue has no list of articles and prices. To exchange articles, use your shop system or holdfastctl order exchange."])
+        return user === null ? null : { lines: held, user }
+    }
     const rows = unitsOf(held) > SINGLE_UNITS_MAX ? held : held.flatMap(line => Array(line.quantity).fill({ ...line, quantity: 1 }))
     const soldOut = sku => !held.some(line => line.sku === sku) && sale.offers.find(o => o.sku === sku).sold_out
     const selects = rows.map(row => make("select", {}, ...[...prices].map(([sku, price]) =>
         make("option", { value: sku, selected: sku === row.sku, textContent: `${articleOf({ sku }, sale)}, ${sum(price)}${soldOut(sku) ? ", sold out" : ""}` }))))
-    put(d.querySelector("h2"), `Exchange ${name}`)
-    d.querySelector("p").replaceChildren(...rows.map((row, i) => make("label", {}, make("span", { textContent: `Instead of ${articleOf(row, sale)}` }), selects[i])))
-    user.value = ""
-    d.querySelector("[type=button]").onclick = () => d.close() /* Enter in the field continues */
-    return await showDialog(d) ? { lines: merge(rows.map((row, i) => ({ sku: selects[i].value, quantity: row.quantity }))), user: user.value.trim() } : null
+    const user = await showChoices(name, rows.map((row, i) => make("label", {}, make("span", { textContent: `Instead of ${articleOf(row, sale)}` }), selects[i])))
+    return user === null ? null : { lines: merge(rows.map((row, i) => ({ sku: selects[i].value, quantity: row.quantity }))), user }
 }
 
-function aboutMoney(order, difference, sum) {
+function aboutMoney(order, sale, difference, sum) {
     if (order.status !== "paid") {
         return "The payment deadline stays." + (difference ? ` The articles cost ${sum(Math.abs(difference))} ${difference > 0 ? "more" : "less"}.` : "")
             + (difference && order.extras?.some(extra => extra.amount < 0) ? " Its discounts are removed." : "")
     }
     return difference > 0 ? `The new articles cost ${sum(difference)} more. The buyer does not pay for that.`
-        : difference < 0 ? `The new articles cost ${sum(-difference)} less. The buyer gets at most that amount back, less its share of any discount. ${refundAdvice().before}`
+        : difference < 0 ? `The new articles cost ${sum(-difference)} less. The buyer gets at most that amount back, less its share of any discount. ${refundAdvice(order, sale).before}`
         : "No money changes hands."
 }
 
@@ -54,12 +67,12 @@ export async function exchange(order, name, sum) {
     if (!givesBack && !handsOver) return await tell("Nothing was changed", "Choose another article or another buyer.") && ""
     const priceOf = all => all.reduce((total, line) => total + prices.get(line.sku) * line.quantity, 0)
     const difference = priceOf(lines) - priceOf(held), waives = paid && difference > 0
-    const loss = handsOver ? `${order.user_id} loses ${list(held.map(line => articleOf(line, sale)))}. ` : ""
-    const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${list(lines.map(line => articleOf(line, sale)))}. ${aboutMoney(order, difference, sum)}`,
+    const loss = handsOver ? `${order.user_id} loses ${articlesOf(held, sale)}. ` : ""
+    const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${articlesOf(lines, sale)}. ${aboutMoney(order, sale, difference, sum)}`,
         waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over",
         paid && givesBack ? { label: "What becomes of the units that come back?", options: [["yes", "On sale again"], ["no", "Not for sale again"]] } : undefined)
     const done = restock && await change(`Exchange ${name}`, `/v1/orders/${order.order_id}/exchange`,
         { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false } })
     return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
-        + (done.refunded_now > 0 ? ` ${refundAdvice().after(sum(done.refunded_now))}` : "") + deductionText(done, sum) }
+        + (done.refunded_now > 0 ? ` ${refundAdvice(order, sale).after(sum(done.refunded_now))}` : "") + deductionText(done, sum) }
 }

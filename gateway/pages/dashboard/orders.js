@@ -2,8 +2,8 @@
  * nothing else can. */
 import { ask, askList, may, Refusal } from "./api.js"
 import { refundAdvice } from "./checkout.js"
-import { articleOf, exchange, heldLines, unitsOf } from "./exchange.js"
-import { $, count, duration, list, make, moment, money, now, put, sentence, show } from "./parts.js"
+import { articleOf, articlesOf, exchange, heldLines, isLong, unitsOf } from "./exchange.js"
+import { $, count, duration, make, moment, money, now, put, sentence, show } from "./parts.js"
 import { change, confirm } from "./question.js"
 import { refund, restock, restockableLines } from "./refund.js"
 import { titleOf } from "./sales.js"
@@ -55,9 +55,9 @@ async function extend(order) {
         && `${nameOf(order)} can be paid until ${moment(until)}.`
 }
 
-async function cancel(order) {
+async function cancel(order, sum, sale) {
     const free = heldUnits(order) === 1 ? "is" : "are"
-    const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} released immediately. The buyer owes nothing. ${refundAdvice().late}`, "Cancel the order")
+    const sure = await confirm(`Cancel ${nameOf(order)}?`, `${theUnits(heldUnits(order))} ${free} released immediately. The buyer owes nothing. ${refundAdvice(order, sale).late}`, "Cancel the order")
     return sure && await change(`Cancel ${nameOf(order)}`, `/v1/orders/${order.order_id}/cancel`) && `${nameOf(order)} is cancelled.`
 }
 
@@ -77,12 +77,13 @@ const STATES = {
     refunded: ["refunded", [], "It was refunded in full."],
 }
 
-function stateOf(order) {
+function stateOf(order, sale) {
     if (wasExchanged(order)) return ["exchanged", [], "It no longer holds its units. Refund or exchange the order that took them."]
     if (order.replaced_by && order.status === "cancelled") return ["replaced", [], "Another order took its place."]
     if (order.payment_pending) return ["payment under way", ["extend", "cancel"], "The payment platform has announced a payment. Until it succeeds or fails, the order cannot be exchanged."]
     if (restockableLines(order).length) return ["refunded", ["restock"], "It was refunded in full. Its units did not go back on sale."]
     if (order.status === "paid" && heldUnits(order) === 0) return ["paid, without units", ["refund"], "Its units were taken back, but not all of its money was refunded."]
+    if (sale?.catalogue && order.status === "paid") return STATES.paid
     /* One that costs nothing is paid at once, and can be taken back like an unpaid one. */
     const free = order.status === "paid" && order.amount === 0 && !order.paid_with && Date.parse(order.pay_by) > now()
     return free ? ["free of charge", ["cancel", "exchange"], "Nothing was paid, so there is nothing to refund."] : STATES[order.status] ?? [order.status, [], ""]
@@ -98,13 +99,19 @@ const linkTo = id => id && make("a", { href: "#", textContent: id, onclick: even
     showOrder(id)
 } })
 
+function foldedArticles(lines, sale) {
+    if (!isLong(lines)) return articlesOf(lines, sale)
+    return make("details", {}, make("summary", { textContent: articlesOf(lines, sale) }),
+        make("ul", {}, ...lines.map(line => make("li", { textContent: articleOf(line, sale) }))))
+}
+
 /* Pairs, because an extra can have the label of another fact. */
 function factsOf(order, sale, sum) {
     const pay_by = Date.parse(order.pay_by), waits = order.status === "pending_payment", extras = order.extras ?? []
     const amounts = extras.length ? [["Goods", sum(order.goods_amount)], ...extras.map(extra => [extra.label, sum(extra.amount)]), ["Total", sum(order.amount)]] : [["Amount", sum(order.amount)]]
     const takenBack = order.status === "paid" && !order.replaced_by ? order.lines.filter(line => line.refunded > 0) : []
-    const facts = [["Article", list(order.lines.map(line => articleOf(line, sale)))], ["Sale", sale ? titleOf(sale) : order.sale_id], ...amounts, ...Object.entries({
-        "Taken back": list(takenBack.map(line => articleOf({ sku: line.sku, quantity: line.refunded }, sale))),
+    const facts = [["Article", foldedArticles(order.lines, sale)], ["Sale", sale ? titleOf(sale) : order.sale_id], ...amounts, ...Object.entries({
+        "Taken back": foldedArticles(takenBack.map(line => ({ sku: line.sku, quantity: line.refunded })), sale),
         "Refunded": order.refunded_amount > 0 && sum(order.refunded_amount), "Ordered": moment(Date.parse(order.created_at)),
         "Pay by": waits && `${moment(pay_by)}, in ${duration(pay_by - now())}`, "Buyer": order.user_id, "Order": nameOf(order) !== order.order_id && order.order_id,
         [order.paid_with ? "Exchanged from" : "Replaces"]: linkTo(order.replaces), "Paid with": linkTo(order.paid_with),
@@ -114,7 +121,7 @@ function factsOf(order, sale, sum) {
 }
 
 async function card(order) {
-    const sale = await saleOf(order), sum = amount => money(amount, order.currency, sale?.currency_decimals), [state, deeds, why] = stateOf(order)
+    const sale = await saleOf(order), sum = amount => money(amount, order.currency, sale?.currency_decimals), [state, deeds, why] = stateOf(order, sale)
     const allowed = deeds.filter(deed => may(`POST /v1/orders/{order}/${DEEDS[deed][2] ?? deed}`)), article = make("article")
     article.dataset.key = order.order_id
     article.append(make("h2", {}, make("span", { dir: "auto", textContent: nameOf(order) }), " ", make("span", { textContent: state })), factsOf(order, sale, sum),

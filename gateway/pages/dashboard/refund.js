@@ -1,14 +1,12 @@
 /* Refund and restock: asks for the units and the money, then confirms what happens to both. */
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
-import { articleOf, deductionText, heldLines, unitsOf } from "./exchange.js"
-import { $, decimalsOf, list, make, put } from "./parts.js"
+import { articleOf, articlesOf, deductionText, heldLines, isLong, unitsOf } from "./exchange.js"
+import { $, decimalsOf, make, put } from "./parts.js"
 import { change, confirm, showDialog, tell } from "./question.js"
 
 /* The units that left the stock with the order's last refund. */
 export const restockableLines = order => order.lines.filter(line => line.restockable > 0).map(line => ({ sku: line.sku, quantity: line.restockable }))
-
-const articlesOf = (lines, sale) => list(lines.map(line => articleOf(line, sale)))
 
 /* Minor units of a text such as "12.5" or "12,50". NaN if it is no amount, and undefined if it is empty. */
 function parseAmount(text, decimals) {
@@ -37,12 +35,18 @@ async function choose(title, offered, sale, money) {
     put(d.querySelector("h2"), title)
     d.querySelector("p").replaceChildren(...offered.map((line, i) =>
         make("label", {}, make("span", { textContent: `Units of ${articleOf({ sku: line.sku }, sale)} (up to ${line.quantity})` }), inputs[i])))
+    if (isLong(offered)) {
+        d.querySelector("p").prepend(make("button", { type: "button", textContent: "Set all to 0", onclick: () => {
+            for (const input of inputs) input.value = 0
+            validate()
+        } }))
+    }
     d.querySelector(".amount").hidden = !money
     put(d.querySelector(".amount span"), money ? `Amount (optional, from 0 to ${money.sum(money.left)})` : "")
     field.value = ""
     d.oninput = validate
     validate()
-    d.querySelector("[type=button]").onclick = () => d.close() /* Enter in a field continues */
+    d.querySelector("div > [type=button]").onclick = () => d.close() /* Enter in a field continues */
     return await showDialog(d) ? { lines: chosenLines(), amount: chosenAmount() } : null
 }
 
@@ -68,13 +72,13 @@ export async function refund(order, name, sum, sale) {
     const chosen = paid ? await choose(`Refund ${name}`, held, sale, money) : { lines: [] }
     if (!chosen) return ""
     const { body, amount, text } = plan(chosen, held, sale, money), units = unitsOf(chosen.lines)
-    const sentences = [text, amount !== 0 && refundAdvice(order).before, held.length === 0 && "The order holds no units."]
+    const sentences = [text, amount !== 0 && refundAdvice(order, sale).before, held.length === 0 && "The order holds no units."]
     const label = `What becomes of the ${units === 1 ? "unit" : `${units} units`}?`
     const answer = await confirm(`Refund ${name}?`, sentences.filter(Boolean).join(" "), amount === undefined ? "Refund" : `Refund ${sum(amount)}`,
         units > 0 ? { label, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
     const done = answer && await change(`Refund ${name}`, `/v1/orders/${order.order_id}/refund`, { ...body, restock: answer === "yes" })
     return done && `${name} is ${done.status === "refunded" ? "refunded" : "partly refunded"}. `
-        + (done.refunded_now > 0 ? refundAdvice(order).after(sum(done.refunded_now)) : "No money goes back.") + deductionText(done, sum)
+        + (done.refunded_now > 0 ? refundAdvice(order, sale).after(sum(done.refunded_now)) : "No money goes back.") + deductionText(done, sum)
 }
 
 /* The same for an order whose money has already gone back, for example at the payment platform. */

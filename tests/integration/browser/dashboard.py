@@ -387,6 +387,21 @@ def test_the_newest_of_many(driver):
         eventually(driver, lambda: "next" in shown(driver).split("\n"), "a new sale is missing")
 
 
+def test_thousands_of_open_sales(driver):
+    sales = [sale(f"s{n}", "open", 1, orders_paid=2) for n in range(2500)]
+    sales[700].update(catalogue=True, offers=[], closes_at="9999-01-01T00:00:00.000Z")
+    with dashboard(driver, *sales) as gateway:
+        assert len(driver.find_elements(By.CLASS_NAME, "sale")) == 20
+        assert "2,500 open, 0 paused, 0 not open yet. Their orders: 5,000 paid" in shown(driver)
+        assert "no closing time\nCatalogue" in text_of(driver, "[data-key=s700]")
+        driver.find_element(By.CSS_SELECTOR, ".sales input").send_keys("S1777")
+        sales[1777]["phase"] = "paused"
+        eventually(driver, lambda: "Matching sales: 0 open, 1 paused" in shown(driver), "the found sale is not updated")
+        assert driver.execute_script("return document.activeElement.value") == "S1777"
+        asked = gateway.asked.copy()
+        assert sum(asked.values()) <= 4 + 2 * asked[4 * PAGE_SALES], f"a round reads more than two pages: {asked}"
+
+
 def test_figures_go_on_after_go_back(driver):
     """Whoever does not pause the sale after all sees what happens in it. The button keeps the focus, also if its sale moves."""
     with dashboard(driver, sale("now", "open", 1)) as gateway:

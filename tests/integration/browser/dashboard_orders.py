@@ -189,6 +189,29 @@ def check_payment_under_way(driver, c):
     assert [b.text for b in driver.find_elements(By.CSS_SELECTOR, ".found button")] == ["15 more minutes…", "Cancel order…"]
 
 
+def check_long_cart(driver, c):
+    """It has no prices, so a refund only takes units back."""
+    c.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
+    c.stage.expect(201, "PUT", "/v1/sales/shop", {"catalogue": True, "currency": "EUR"}, who="admin", listener="admin",
+                   headers={"If-None-Match": "*"})
+    lines = [{"sku": f"part-{number}", "quantity": 2} for number in range(100)]
+    for line in lines:
+        c.stage.put_sku(line["sku"], 2)
+    order = c.stage.expect(201, "POST", "/v1/orders", {"sale_id": "shop", "user_id": "ann", "lines": lines}, who="backend",
+                           key="cart").json["order_id"]
+    c.stage.pay(order, "cart", 0)
+    look_up(driver, order, "paid")
+    assert text_of(driver, ".found dd") == "200 units of 100 articles"
+    question, order = exchange(driver, c, order, [], "bob", "Hand over")
+    assert question.startswith("ann loses 200 units of 100 articles."), question
+    press_with_keys(driver, "Refund…")
+    eventually(driver, lambda: driver.find_element(By.CLASS_NAME, "refund").is_displayed(), "nothing can be chosen")
+    press_with_keys(driver, "Set all to 0")
+    driver.find_element(By.CSS_SELECTOR, ".refund input").send_keys(Keys.ARROW_UP + Keys.ENTER)
+    confirm(driver, "Refund", "yes")
+    eventually(driver, lambda: facts(driver).get("Taken back") == "part-0", "the unit is not taken back")
+
+
 def main(build):
     with Cluster(build, nodes=1, holdfastd=first_format.program(build, 5)) as c, browser() as driver:
         c.stage.wait_ready()
@@ -213,6 +236,7 @@ def main(build):
         check_paid_orders(driver, c)
         check_refunds(driver, c)
         check_restock(driver, c)
+        check_long_cart(driver, c)
         check_log(driver, "favicon")
     print("ok")
 
