@@ -49,7 +49,8 @@ bool catalogue_check_refuse(struct exchange *x, const struct command *c)
     return refuse_lines(x, lines, count);
 }
 
-bool catalogue_is_unsupported(const struct gateway *g)
+/* Whether the cluster's data format is known to have no catalogues. */
+static bool catalogue_is_unsupported(const struct gateway *g)
 {
     uint32_t format = client_format(g->client);
     return format != 0 && !format_has_rule(format, RULE_CATALOGUE_SALES);

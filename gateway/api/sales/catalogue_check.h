@@ -21,7 +21,4 @@ void catalogue_check_begin(struct exchange *x, json_t *unchecked);
 /* For a command that cannot be about a catalogue. Returns true after refusing its order lines. */
 bool catalogue_check_refuse(struct exchange *x, const struct command *c);
 
-/* Whether the cluster's data format is known to have no catalogues. */
-bool catalogue_is_unsupported(const struct gateway *g);
-
 #endif

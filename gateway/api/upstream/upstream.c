@@ -20,6 +20,7 @@
 #include "gateway/api/upstream/author.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
+#include "proto/format_rules.h"
 #include "proto/record/new_id.h"
 
 #define AGAIN_MS    20  /* between two attempts of a command idempotent by nature */
@@ -188,7 +189,8 @@ static bool refuse_cart(struct exchange *x, const struct command *c)
 {
     enum client_outcome outcome = x->command.outcome;
     return (outcome == CLIENT_UNSUPPORTED || outcome == CLIENT_MALFORMED) &&
-           catalogue_is_unsupported(x->gateway) && catalogue_check_refuse(x, c);
+           !format_has_rule(client_format(x->gateway->client), RULE_CATALOGUE_SALES) &&
+           catalogue_check_refuse(x, c);
 }
 
 bool upstream_succeeded(struct exchange *x, const struct command *c, const struct reply *r)
