@@ -120,10 +120,12 @@ class Rival:
         report = peers.output(program("pgbench"), "-n", "-M", "prepared", "-c", clients, "-T", seconds, "-f", "-", url,
                               input=script)
         used_us = (peers.used_s(self.pid) - used_before) * 1e6
-        count, rate = map(float, re.findall(r"(?:actually processed:|tps =) ([\d.]+)", report))
+        count, *rates = map(float, re.findall(r"(?:actually processed:|tps =) ([\d.]+)", report))
+        if count == 0:  # A busy machine has spent all the time on connecting.
+            return self.run_with(carts, 2 * seconds, clients)
         if self.count_paid() - paid_before != count:
             raise Wrong(f"the payments differ from this report:\n{report}")
-        return Turn(rate, {"PostgreSQL": used_us / count})
+        return Turn(rates[0], {"PostgreSQL": used_us / count})
 
     def run(self, carts: Carts, seconds: int) -> Turn:
         if carts not in self.clients:

@@ -16,7 +16,7 @@ from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
 
 SKUS = [f"sku-{n}" for n in range(100000)]
-POPULAR = SKUS[1:100]  # The ERP counts these, and they sell out.
+POPULAR = SKUS[1:50]  # The ERP counts these, and they sell out.
 SHARED = SKUS[0]
 UNITS = 50
 ORDERS_MAX = 1000
@@ -29,8 +29,9 @@ OPTIONS = ("--shards", "4", "--orders-max", str(ORDERS_MAX), "--users-max", "100
 
 def sell(shop):
     while shop.placed < 10 * ORDERS_MAX / THREADS:
-        skus = shop.random.sample(SKUS[1:1000] if shop.placed % 2 else SKUS, shop.random.randint(1, 9))
-        skus.append(SHARED if shop.random.random() < 0.05 else shop.random.choice(SKUS[1:200]))
+        skus = shop.random.sample(SKUS, shop.random.randint(1, 9))
+        if shop.random.random() < 0.5:
+            skus.append(shop.random.choice((SHARED, *POPULAR)))
         order = shop.reserve(shop.random.choice(("guest", f"{shop.name}-{shop.placed}")), skus)
         if order is not None:
             (shop.confirm if shop.random.random() < 0.8 else shop.release)(order)
