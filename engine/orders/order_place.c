@@ -79,6 +79,23 @@ void order_request_begin(struct order_request *q)
     q->fingerprint = 0;
 }
 
+/* The SKUs of a large catalogue are not in the cache. Fetched together, they wait for memory only once. */
+static void fetch_skus(const struct engine *e, const struct command_order *o)
+{
+    uint64_t hashes[ORDER_LINES_MAX];
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        hashes[i] = hash_str(&e->secret, o->lines[i].sku);
+        map_prefetch(&e->skus, hashes[i]);
+    }
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        struct map_walk walk = map_find(&e->skus, hashes[i]);
+        uint32_t sku = map_next(&walk);
+        prefetch_to_write(sku_at(e, sku));
+        prefetch_to_read(sku_at(e, sku)->id + sizeof(uint64_t));
+        prefetch_to_read(sku_more_at(e, sku));
+    }
+}
+
 static enum result resolve(struct engine *e, const struct intent *in, struct order_request *q,
                            struct reply *r)
 {
@@ -93,6 +110,7 @@ static enum result resolve(struct engine *e, const struct intent *in, struct ord
     }
     if (sale_is_catalogue(e, q->sale) ||
         command_lines_need_catalogue(c->order_place.lines, c->order_place.lines_count)) {
+        fetch_skus(e, &c->order_place);
         enum result refusal = cart_check(e, q->sale, c, r);
         if (refusal != RESULT_OK) {
             return refusal;
