@@ -17,9 +17,9 @@ struct entry { /* comes and goes by itself */
 
 /* clang-format off */
 #define TEST_TABLES(KEPT, SLAB, SIDE) \
-    SIDE(64, ORDER_NOTE, order_note, 64, ORDER, 2) \
-    SIDE(65, EVENT_NOTE, event_note, 32, EVENT, 2) \
-    SLAB(66, ENTRY,      entry,      16, r->orders_max + 1, next, 2)
+    SIDE(65, ORDER_NOTE, order_note, 64, ORDER, 2) \
+    SIDE(66, EVENT_NOTE, event_note, 32, EVENT, 2) \
+    SLAB(67, ENTRY,      entry,      16, r->orders_max + 1, next, 2)
 /* clang-format on */
 
 #endif
