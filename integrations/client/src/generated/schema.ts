@@ -1202,8 +1202,8 @@ export interface paths {
         /**
          * Report many stock counts
          * @description Applies up to 1,000 stock counts (docs/reference/routes.md). A count with `unshipped` must have `sold`, which you
-         *     look up before counting (docs/guides/warehouse.md). There is no `If-Match` for the
-         *     items, so a count overwrites any change of `received` since the lookup.
+         *     look up before counting (docs/guides/warehouse.md). Send the lookup's `received`
+         *     and `version` too, so that a count gets 412 `STALE_VERSION` instead of undoing a later delivery or write-off.
          *
          *     A refused count does not affect the others. If the body itself is invalid, the response is 400 and nothing changes.
          *     If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same keys.
@@ -2023,6 +2023,16 @@ export interface components {
                 sold?: number;
                 /** @description why you make this change, as free text */
                 reason?: string;
+                /**
+                 * Format: int64
+                 * @description from the lookup; the count is refused if it has changed. It needs `version`
+                 */
+                received?: number;
+                /**
+                 * Format: int64
+                 * @description from the lookup; the count is refused if it has changed
+                 */
+                version?: number;
             }[];
         };
         CountsReported: {
