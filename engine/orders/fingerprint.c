@@ -140,6 +140,9 @@ static uint64_t hash_sorted(const struct engine *e, const struct command *c,
 
 void fingerprint_unite_lines(const struct engine *e, struct intent *in)
 {
+    if (in->command.kind == COMMAND_ORDER_PLACE && in->command.order_place.lines_count == 1) {
+        return; /* the order of a rush */
+    }
     const struct command_line *lines = NULL;
     uint32_t count = command_lines(&in->command, &lines);
     if (count > 1) {
