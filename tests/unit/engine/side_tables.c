@@ -188,7 +188,7 @@ static void test_nothing_of_it_before_its_format(void **state)
     order_note_edit(w.engine, slot)->text = 7; /* a rule that forgot to ask */
     (void)engine_digest(w.engine);
     assert_int_equal(engine_check(w.engine, text, sizeof text), 1);
-    assert_string_equal(text, "table 64 is in use, and format 2 is not in force");
+    assert_string_equal(text, "table 65 is in use, and format 2 is not in force");
     end(&w);
 }
 
