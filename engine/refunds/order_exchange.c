@@ -118,11 +118,12 @@ static enum result add_line(struct engine *e, struct order_request *q, uint32_t 
         r->line = mention;
         return refuse_not_found(r, SUBJECT_SKU);
     }
-    int64_t price = has_them ? held->unit_price : offer->unit_price;
+    int64_t held_price = held != NULL ? held->unit_price : 0;
+    int64_t price = has_them ? held_price : offer->unit_price;
     if (is_cart && cart_find_price(q, wanted, sku, mention, &price, r) != RESULT_OK) {
         return RESULT_INVALID;
     }
-    if (is_cart && held != NULL && price != held->unit_price) {
+    if (is_cart && held != NULL && price != held_price) {
         return refuse_invalid(r, INVALID_PRICE_IS_FIXED, mention);
     }
     uint32_t at = q->count++;
