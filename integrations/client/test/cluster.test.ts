@@ -8,7 +8,10 @@ import { Cluster } from "./support/cluster.js"
 
 describe("with a cluster", { timeout: 400_000 }, () => {
     const cluster = new Cluster()
-    before(() => cluster.start())
+    before(async () => {
+        await cluster.start()
+        await cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+    })
     after(() => cluster.stop())
     // The first two parts wait for ten seconds, in which the others run.
     describe("together", { concurrency: true }, () => {

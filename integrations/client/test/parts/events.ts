@@ -82,6 +82,14 @@ async function fieldsOfFormat6(cluster: Cluster): Promise<void> {
     await report(cluster, "succeeded", { payment_id: "pruned", order_id: await cluster.pruneOldOrder(), amount: PRICE })
 }
 
+async function fieldsOfFormat8(cluster: Cluster): Promise<void> {
+    const { admin } = cluster
+    const { order_id } = await admin.placeOrder((await cluster.sale("goodwill", 1))("ann"))
+    await report(cluster, "succeeded", { payment_id: "goodwill", order_id, amount: PRICE })
+    await admin.call("refundOrder", { path: { order: order_id }, body: { amount: 1, goodwill: true } })
+    await admin.placeOrder((await cluster.sale("strikes", 1, { payment_timeout_ms: 1, strikes_max: 2 }))("idle"))
+}
+
 async function eligibilities(cluster: Cluster): Promise<void> {
     await cluster.sale("invited", 5, { eligibility_required: true })
     const path = { sale: "invited" }
@@ -110,7 +118,8 @@ export function events(cluster: Cluster): void {
     test("every type and every field is sent as openapi.json describes it", async () => {
         const added = await cluster.ctl("webhook", "add", "all", (await listening).url, "--from-start")
         secret = (added as { secret: string }).secret
-        for (const scenario of [delivery, eligibilities, paidOrders, paymentsToReturn, unpaidOrders, fieldsOfFormat6]) {
+        const scenarios = [delivery, eligibilities, paidOrders, paymentsToReturn, unpaidOrders, fieldsOfFormat6, fieldsOfFormat8]
+        for (const scenario of scenarios) {
             await scenario(cluster)
         }
         await cluster.ctl("webhook", "test", "all")
