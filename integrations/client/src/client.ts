@@ -5,7 +5,7 @@ import { routes } from "./generated/routes.js"
 import { http2Transport } from "./http2.js"
 import { fetchTransport, send, type Request, type Transport } from "./send.js"
 import type {
-    Arguments, CallOptions, CommonOptions, Item, ListId, ListOptions, OperationId, ResponseBody, Schemas,
+    Arguments, CallOptions, CatalogueOptions, CommonOptions, Item, ListId, ListOptions, OperationId, ResponseBody, Schemas,
 } from "./types.js"
 import { signer } from "./webhooks.js"
 
@@ -63,6 +63,8 @@ export class Holdfast {
         }
     }
 
+    /** Creates or replaces a sale, which can be a catalogue. */
+    call(operationId: "putSale", options: CatalogueOptions): Promise<ResponseBody<"putSale">>
     /** Calls a route by its operationId in openapi.json, and retries where that is safe. */
     call<Id extends OperationId>(operationId: Id, ...options: Arguments<CallOptions<Id>>): Promise<ResponseBody<Id>>
     call(operationId: OperationId, options: object = {}): Promise<unknown> {

@@ -30,10 +30,16 @@ export interface CommonOptions {
 
 export type ListOptions<Id extends OperationId> = Pick<operations[Id]["parameters"], "path" | "query"> & CommonOptions
 
-export type CallOptions<Id extends OperationId> = ListOptions<Id> & BodyOption<operations[Id]> & {
+/** Programs read the times and offers from the body of putSale, so a catalogue, which needs none, has CatalogueOptions. */
+type Operations = Omit<operations, "putSale">
+    & { putSale: { requestBody: { content: { "application/json": Schemas["SalePut"] } } } }
+
+export type CallOptions<Id extends OperationId> = ListOptions<Id> & BodyOption<Operations[Id]> & {
     /** Default: a random key, which protects only the retries within this call. */
     idempotencyKey?: (typeof routes)[Id]["takesKey"] extends true ? string | undefined : never
 }
+
+export type CatalogueOptions = Omit<CallOptions<"putSale">, "body"> & { body: Schemas["SaleOrCataloguePut"] }
 
 /** The options can be left out if none of them is required. */
 export type Arguments<Options> = Record<string, never> extends Options ? [options?: Options] : [options: Options]

@@ -8,16 +8,18 @@ import { Cluster } from "./support/cluster.js"
 
 describe("with a cluster", { timeout: 400_000 }, () => {
     const cluster = new Cluster()
-    before(async () => {
-        await cluster.start()
-        await cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
-    })
+    before(() => cluster.start())
     after(() => cluster.stop())
-    // The first two parts wait for ten seconds, in which the others run.
+    // The first part waits for ten seconds, in which the others run.
     describe("together", { concurrency: true }, () => {
-        for (const part of [events, silence, calls, retries, tokens]) {
+        for (const part of [silence, calls, retries, tokens]) {
             describe(part.name, { concurrency: 1 }, () => part(cluster))
         }
+    })
+    describe("events", () => {
+        // Some fields need this format. The parts above run in that of a new cluster.
+        before(() => cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8"))
+        events(cluster)
     })
     describe("alone", () => frozenNode(cluster))
 })

@@ -1,5 +1,5 @@
 // Checked by tsc and never run: what the types must allow and refuse.
-import type { Holdfast, HoldfastEvent, Schemas } from "../src/index.js"
+import type { CallOptions, Holdfast, HoldfastEvent, Schemas } from "../src/index.js"
 
 const lines = [{ sku: "a", quantity: 1 }]
 
@@ -44,6 +44,12 @@ export async function calls(holdfast: Holdfast): Promise<unknown[]> {
         units.push(...lines.map(line => line.quantity))
     }
     return [either, order, nothing, units]
+}
+
+export async function readsItsOwnSale(holdfast: Holdfast, options: CallOptions<"putSale">): Promise<[string, number]> {
+    const same: Parameters<typeof holdfast.call<"putSale">>[1] = options
+    await holdfast.call("putSale", same)
+    return [options.body.closes_at, same.body.offers.length]
 }
 
 export function narrows(event: HoldfastEvent): number | undefined {
