@@ -12,7 +12,8 @@
 #include "gateway/api/upstream/upstream.h"
 
 #define RECORD_US    (1000000 / LIST_RECORDS_PER_S)
-#define READ_RECORDS 100 /* what a read costs even if its page is empty */
+#define READ_RECORDS 5   /* what a read costs even if its page is empty */
+#define SCAN_RECORDS 100 /* the same with a filter, for which a node skips sales */
 #define BURST_US     2000000
 #define POLL_MS      5 /* A refund in another worker wakes nobody here. */
 
@@ -33,7 +34,8 @@ static bool take_turn(struct list_queue *q, struct exchange *x)
 {
     _Atomic uint64_t *budget = q->gateway->shared->lists_paid_until_us;
     uint64_t now_us = uv_now(q->gateway->http.loop) * 1000;
-    uint64_t cost_us = (READ_RECORDS + deposit_records(x)) * RECORD_US;
+    uint64_t fixed_records = exchange_query(x, "phase").ptr != NULL ? SCAN_RECORDS : READ_RECORDS;
+    uint64_t cost_us = (fixed_records + deposit_records(x)) * RECORD_US;
     uint64_t until_us = atomic_load(budget);
     do {
         if (until_us > now_us + BURST_US) {
@@ -107,6 +109,10 @@ void list_queue_settle(struct exchange *x, const Holdfast__Response *r)
         unused -= MIN(unused, 1 + r->sales->items[i]->n_offers);
     }
     atomic_fetch_sub(x->gateway->shared->lists_paid_until_us, unused * RECORD_US);
+    struct list_queue *q = x->gateway->list_queue;
+    if (r != NULL && q->waiters.count > 0) { /* The refund can pay for the next turn. */
+        uv_timer_start(&q->timer, timer_cb, 0, 0);
+    }
 }
 
 void list_queue_share(const struct exchange *x, const Holdfast__Response *r,

@@ -66,8 +66,21 @@ def check_different_queries_take_turns(c):
     c.stage.expect(200, "GET", "/v1/sales", headers={"Prefer": "wait=20"})
 
 
+def check_small_pages_are_cheap(c):
+    """None of these queries can share a read."""
+    def all_are_served():
+        with contextlib.ExitStack() as stack:
+            wires = [stack.enter_context(c.stage.connect("public")) for _ in range(500)]
+            for number, wire in enumerate(wires):
+                wire.send(c.stage.request_bytes("GET", f"/v1/sales?limit={number + 1}", headers={"Prefer": "wait=2"}))
+            return {wire.read().status for wire in wires} == {200}
+
+    c.wait("500 small pages without a refusal", all_are_served)
+
+
 def main(build):
     with Cluster(build, nodes=1) as c:
+        check_small_pages_are_cheap(c)
         skus = [f"k{number}" for number in range(OFFERS)]
         for sku in skus:
             c.stage.put_sku(sku, 0)
