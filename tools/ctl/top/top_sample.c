@@ -27,6 +27,13 @@ struct totals_before {
     uint64_t term, placed, paid;
 };
 
+/* A search through all open sales. */
+struct search {
+    json_t *sales;           /* for each ID: [placed, paid] */
+    uint64_t at_ms, span_ms; /* the span since the previous search is 0 for the first */
+    double placed, paid;     /* the growth in the sales that both have found */
+};
+
 struct top_sampler {
     struct ctl *ctl;
     uint64_t count, at_ms, before_ms; /* samples; of this one and the one before */
@@ -34,10 +41,10 @@ struct top_sampler {
     struct sale_before sales[TOP_SALES_MAX];
     size_t sales_count;
     struct totals_before totals;
-    json_t *searched;   /* each open sale: its orders at the last search */
-    json_int_t running; /* sales that are open, also those that are not followed */
-    bool sales_hidden;  /* our credential does not allow to read them */
-    json_t *webhooks;   /* pending, lag_ms; NULL: not known */
+    struct search search; /* the last one */
+    json_int_t running;   /* sales that are open, also those that are not followed */
+    bool sales_hidden;    /* our credential does not allow to read them */
+    json_t *webhooks;     /* pending, lag_ms; NULL: not known */
 };
 
 struct top_sampler *top_sampler_open(struct ctl *ctl)
@@ -52,7 +59,7 @@ void top_sampler_close(struct top_sampler *s)
     for (size_t i = 0; i < CTL_NODES_MAX; i++) {
         free(s->nodes[i].metrics);
     }
-    json_decref(s->searched);
+    json_decref(s->search.sales);
     json_decref(s->webhooks);
     free(s);
 }
@@ -178,7 +185,8 @@ static void choose(const struct top_sampler *s, struct sale_before *chosen, size
 {
     struct sale_purchases now = record_sale_purchases(sale);
     struct sale_before found = {.placed = now.placed, .paid = now.paid};
-    uint64_t earlier = (uint64_t)json_integer_value(json_object_get(s->searched, sale->id));
+    uint64_t earlier =
+        (uint64_t)json_integer_value(json_array_get(json_object_get(s->search.sales, sale->id), 0));
     found.recent = now.placed > earlier ? now.placed - earlier : 0;
     if (s->count == 1) { /* the previous sample made the last search */
         found.placed -= found.recent;
@@ -209,6 +217,19 @@ static void follow(struct top_sampler *s, struct sale_before *chosen, size_t cou
     s->sales_count = count;
 }
 
+static void search_add(struct search *search, const struct search *previous,
+                       const Holdfast__Sale *sale)
+{
+    struct sale_purchases now = record_sale_purchases(sale);
+    const json_t *before = json_object_get(previous->sales, sale->id);
+    if (before != NULL) {
+        search->placed += (double)now.placed - json_number_value(json_array_get(before, 0));
+        search->paid += (double)now.paid - json_number_value(json_array_get(before, 1));
+    }
+    json_object_set_new(search->sales, sale->id,
+                        json_pack("[oo]", ctl_json_u64(now.placed), ctl_json_u64(now.paid)));
+}
+
 static void search_sales(struct top_sampler *s, uint64_t target)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
@@ -217,25 +238,26 @@ static void search_sales(struct top_sampler *s, uint64_t target)
                               .quiet = true};
     struct sale_before chosen[TOP_SALES_MAX];
     size_t count = 0;
-    json_t *searched = json_object();
+    struct search search = {.sales = json_object(), .at_ms = s->at_ms};
+    search.span_ms = s->search.sales != NULL ? s->at_ms - s->search.at_ms : 0;
     bool may = ctl_may(s->ctl, CREDENTIAL_READS_SALES);
     while (may && ctl_next_page(s->ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Sale *sale = pages.items[i];
             if (sale->phase == SALE_OPEN) {
                 choose(s, chosen, &count, sale);
-                json_object_set_new(searched, sale->id,
-                                    ctl_json_u64(record_sale_purchases(sale).placed));
+                search_add(&search, &s->search, sale);
             }
         }
     }
     if (pages.rv == CTL_OK) {
         follow(s, chosen, count);
-        s->running = (json_int_t)json_object_size(searched);
-        json_decref(s->searched);
-        s->searched = json_incref(searched);
+        s->running = (json_int_t)json_object_size(search.sales);
+        json_decref(s->search.sales);
+        s->search = search;
+    } else {
+        json_decref(search.sales);
     }
-    json_decref(searched);
     s->sales_hidden = !may || pages.status == HOLDFAST__STATUS__STATUS_FORBIDDEN;
 }
 
@@ -273,7 +295,8 @@ void top_put_sale(json_t *sales, json_t *sale)
     json_array_insert_new(sales, i, sale);
 }
 
-/* placed, paid: the growth in the followed sales. It serves if these are all, and the leader's counts cannot. */
+/* placed, paid: the growth in the followed sales. Without the leader's counts, it serves if these are all sales, and
+ * otherwise the average between the last two searches does. */
 static void put_totals(struct top_sampler *s, json_t *sample,
                        const Holdfast__NodeStatusResult *leader, double placed, double paid)
 {
@@ -285,8 +308,10 @@ static void put_totals(struct top_sampler *s, json_t *sample,
     if (now.term != 0 && now.term == s->totals.term) {
         placed = (double)now.placed - (double)s->totals.placed;
         paid = (double)now.paid - (double)s->totals.paid;
-    } else if (s->running > TOP_SALES_MAX) {
-        placed = paid = -1;
+    } else if (s->running > TOP_SALES_MAX && s->search.span_ms > 0) {
+        double share = (double)(s->at_ms - s->before_ms) / (double)s->search.span_ms;
+        placed = s->search.placed * share;
+        paid = s->search.paid * share;
     }
     s->totals = now;
     json_object_set_new(sample, "orders_per_second",
