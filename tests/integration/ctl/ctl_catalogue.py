@@ -36,7 +36,8 @@ def prices(c, order):
 
 def check_limits_of_a_drop(c, order):
     for command in (("place", "drop", "--user", "ann"), *((verb, order) for verb in ("replace", "exchange", "cancel", "refund"))):
-        c.ctl("order", *command, *["--line=A"] * 17, status=USAGE, says="(at most 16)")
+        for credential in c.link_keys.admin(), c.link_keys.credential("viewer/sam"):
+            c.ctl("order", *command, *["--line=A"] * 17, "--cluster-key-file", credential, status=USAGE, says="(at most 16)")
     c.ctl("order", "place", "drop", "--user", "ann", "--line=A", "--price=A=1", status=USAGE, says="catalogue sale accepts")
 
 

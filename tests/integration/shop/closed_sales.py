@@ -10,6 +10,7 @@ import shlex
 import harness
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
+from holdfastctl import REFUSED
 from skips import require_postgres
 from time_jump import DAY_MS, HOUR_MS, TimeJump
 
@@ -68,6 +69,8 @@ def test_a_refused_swap_sends_the_buyer_to_the_shop(shop):
 
 def test_format_7_has_neither_control(shop):
     assert shop.patch(late_payment="refund").code == "SALE_CLOSED"
+    for policy in "refund", "accept_if_available":
+        shop.ctl("sale", "put", "old", "--late-payment", policy, status=REFUSED, says="SALE_CLOSED")
     assert shop.pay("bob", accept_late=True).status == 501 and shop.status("bob") == "expired"
     shop.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
 

@@ -14,7 +14,7 @@
 #include "base/config/options.h"
 #include "net/link/address.h"
 #include "proto/command/command.h"
-#include "proto/format_rules.h"
+#include "proto/format.h"
 #include "proto/record/new_id.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/host_config.h"
@@ -243,34 +243,25 @@ static void say_unknown(struct ctl *ctl, struct str key)
     }
 }
 
-static enum ctl_exit refuse_too_many_lines(const struct ctl *ctl)
+/* A node of an earlier release cannot tell a field that came later from damage, so it calls a valid command malformed. */
+static bool needs_newer_format(const struct ctl *ctl, const struct command *command,
+                               enum client_outcome outcome)
 {
-    return ctl_usage(ctl,
-                     "--line is given too many times (at most %d); only a catalogue sale allows %d",
-                     OFFERED_LINES_MAX, ORDER_LINES_MAX);
+    uint8_t encoded[COMMAND_SIZE_MAX];
+    uint32_t in_force = format_max(client_format(client_sync_client(ctl->session)), FORMAT_INITIAL);
+    return (outcome == CLIENT_UNSUPPORTED || outcome == CLIENT_MALFORMED) &&
+           command->kind != COMMAND_FORMAT_RAISE &&
+           command_encode(command, encoded, sizeof encoded) > 0 &&
+           command_format(command) > in_force;
 }
 
-/* Explains a command that is unsupported because the cluster cannot have catalogue sales. CTL_OK: it needs none. */
-static enum ctl_exit explain_no_catalogues(struct ctl *ctl, const struct command *command)
+static enum ctl_exit refuse_for_format(struct ctl *ctl, uint32_t needed)
 {
-    const struct command_line *lines = NULL;
-    uint32_t count = command_lines(command, &lines);
-    if (count > OFFERED_LINES_MAX) {
-        return refuse_too_many_lines(ctl);
-    }
-    if (command_lines_need_catalogue(lines, count)) {
-        return ctl_usage(ctl, "only a catalogue sale accepts --price");
-    }
-    if (command->kind != COMMAND_SALE_PUT || !command->sale_put.catalogue) {
-        return CTL_OK;
-    }
-    uint32_t format = rule_format(RULE_CATALOGUE_SALES);
     ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
-    ctl_say("a catalogue sale needs data format %u, and this cluster has an older one; nothing was "
-            "changed",
-            format);
+    ctl_say("this needs data format %u, and the cluster has an older one; nothing was changed",
+            needed);
     ctl_hint("upgrade all nodes and gateways, then: holdfastctl cluster format raise --to %u",
-             format);
+             format_max(needed, FORMAT_RELEASED));
     return CTL_REFUSED;
 }
 
@@ -378,9 +369,6 @@ enum ctl_exit ctl_submit_unless(struct ctl *ctl, struct command *command, struct
     if (rv != CTL_OK) {
         return rv;
     }
-    if (reply->result == RESULT_INVALID && reply->detail == INVALID_TOO_MANY_LINES) {
-        return refuse_too_many_lines(ctl);
-    }
     if (reply->result != RESULT_OK && reply->result != handled) {
         ctl_refused(ctl, reply, command);
     }
@@ -422,9 +410,8 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
         command->key = str_from(given != NULL ? given : own_key(ctl));
     }
     enum client_outcome outcome = client_sync_submit(ctl->session, command, ctl->timeout_ms, reply);
-    rv = outcome == CLIENT_UNSUPPORTED ? explain_no_catalogues(ctl, command) : CTL_OK;
-    if (rv != CTL_OK) {
-        return rv;
+    if (needs_newer_format(ctl, command, outcome)) {
+        return refuse_for_format(ctl, command_format(command));
     }
     if (outcome != CLIENT_OK) {
         return explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});

@@ -62,7 +62,7 @@ static enum ctl_exit check_sale(struct ctl *ctl, const Holdfast__Sale *sale, con
     ctl_say("the cluster still needs the user's data: the user has orders, an eligibility or a "
             "waiting line entry in the sale %s, which close%s at %s; nothing was changed",
             sale->id, over ? "d" : "s", closes);
-    if (!over && sale->phase == SALE_CLOSED && !sale->catalogue) {
+    if (!over && sale->phase == SALE_CLOSED) {
         ctl_say("the sale was closed by hand; from data format 8 on, you can shorten the wait "
                 "with: holdfastctl sale put --closes now -- %s",
                 shell_word(sale->id));

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "tools/ctl/core/money.h"
+#include "tools/ctl/shop/sale_catalogue.h"
 
 /* "SKU" or "SKU=QUANTITY". */
 static bool parse_units(const char *text, uint32_t quantity_max, struct str *sku, uint32_t *units)
@@ -91,7 +92,8 @@ enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8
         }
     }
     *count = (uint8_t)lines->items_count;
-    return read_prices(ctl, out, *count);
+    enum ctl_exit rv = read_prices(ctl, out, *count);
+    return rv == CTL_OK ? sale_catalogue_check_lines(ctl, out, *count) : rv;
 }
 
 enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)

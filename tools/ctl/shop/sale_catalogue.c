@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "proto/command/catalogue.h"
+#include "proto/format_rules.h"
 
 #define OWN_SKU "To keep units for a drop, give it a SKU that your back end never puts in a cart"
 
@@ -43,4 +44,59 @@ void sale_catalogue_warn(struct ctl *ctl, const struct command_sale *sale)
             found->id);
     }
     ctl_free(pages.page);
+}
+
+/* False also if the sale cannot be read. */
+static bool is_ordinary_sale(struct ctl *ctl, const char *id)
+{
+    Holdfast__GetSale get = HOLDFAST__GET_SALE__INIT;
+    Holdfast__Response *response = NULL;
+    const char *wrong = NULL;
+    get.id = ctl_lend(id);
+    bool is_ordinary = ctl_may(ctl, CREDENTIAL_READS_SALES) &&
+                       ctl_ask_quietly(ctl, ASK(GET_SALE, &get, CLIENT_TARGET_LEADER), &response,
+                                       &wrong) == CTL_OK &&
+                       !response->sales->items[0]->catalogue;
+    ctl_free(response);
+    return is_ordinary;
+}
+
+static bool names_ordinary_sale(struct ctl *ctl)
+{
+    if (parse_find(&ctl->arguments, "ORDER") == NULL) {
+        return is_ordinary_sale(ctl, ctl_text(ctl, "SALE"));
+    }
+    Holdfast__Response *response = NULL;
+    const char *wrong = NULL;
+    bool is_ordinary = ctl_may(ctl, CREDENTIAL_READS_ORDERS) &&
+                       ctl_ask_quietly(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response,
+                                       &wrong) == CTL_OK &&
+                       is_ordinary_sale(ctl, response->orders->items[0]->sale);
+    ctl_free(response);
+    return is_ordinary;
+}
+
+enum ctl_exit sale_catalogue_check_lines(struct ctl *ctl, const struct command_line *lines,
+                                         uint32_t count)
+{
+    if (!command_lines_need_catalogue(lines, count)) {
+        return CTL_OK;
+    }
+    Holdfast__Response *response = NULL;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    const Holdfast__NodeStatusResult *leader = response->node_status;
+    bool has_none = leader->ready && !format_has_rule(leader->format, RULE_CATALOGUE_SALES);
+    ctl_free(response);
+    if (!has_none && !names_ordinary_sale(ctl)) {
+        return CTL_OK;
+    }
+    if (count <= OFFERED_LINES_MAX) {
+        return ctl_usage(ctl, "only a catalogue sale accepts --price");
+    }
+    return ctl_usage(ctl,
+                     "--line is given too many times (at most %d); only a catalogue sale allows %d",
+                     OFFERED_LINES_MAX, ORDER_LINES_MAX);
 }

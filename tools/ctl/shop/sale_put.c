@@ -407,7 +407,7 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     }
     struct reply reply = {0};
     if (rv == CTL_OK && present != NULL && !expected && !incomplete &&
-        (present->phase != SALE_CLOSED || names_only_ends(w)) &&
+        (present->phase != SALE_CLOSED || (names_only_ends(w) && closed_sales_can_change(ctl))) &&
         sale_definition_equal(sale, &old)) {
         reply = (struct reply){.version = present->version, /* as it shall be */
                                .sale_phase = (uint8_t)present->phase,

@@ -57,8 +57,7 @@ static void warn_of_cheaper_sales(struct ctl *ctl, const char *id)
     ctl_free(response);
 }
 
-/* In older formats the advice would be refused, and the leader may not know the filter. */
-static bool closed_sales_can_change(struct ctl *ctl)
+bool closed_sales_can_change(struct ctl *ctl)
 {
     Holdfast__Response *response = NULL;
     const char *wrong = NULL;
@@ -86,6 +85,7 @@ void sale_warnings_print(struct ctl *ctl, const struct command_sale *before,
     if (has_new_closing) {
         warn_of_far_closing(id, sale, reply->time_ms);
     }
+    /* In older formats the advice would be refused, and the leader may not know the filter. */
     if (!is_closed && closed_sales_can_change(ctl)) {
         warn_of_cheaper_sales(ctl, id);
     }
