@@ -121,7 +121,8 @@ enum result plan_refund(const struct engine *e, const struct command *c, struct 
     if (c->order_refund.lines_count > 0) {
         return plan_lines(e, c, pair, p, r);
     }
-    if (c->order_refund.amount == 0 || c->order_refund.amount == p->amount_left) {
+    bool keeps_units = c->order_refund.goodwill && lines_units(p->left, p->count) > 0;
+    if (c->order_refund.amount == 0 || (c->order_refund.amount == p->amount_left && !keeps_units)) {
         take_rest(p);
     } else {
         p->amount = c->order_refund.amount;

@@ -531,7 +531,7 @@ SCHEMAS: dict[str, Schema] = {
                        "They no longer count as sold or against the user's limits"),
         "amount": field(INT,
                         "refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold "
-                        "unless it is all that remains. With `lines` it replaces their price", minimum=0),
+                        "unless it is all that remains and not `goodwill`. With `lines` it replaces their price", minimum=0),
         "restock": field(FLAG, "puts the refunded units back on sale; with `amount`, it needs `lines`", default=False),
         "goodwill": field(FLAG, "from data format 8 on: the refund is not deducted from a later return or exchange while the "
                                 "order holds enough money. It needs `amount`, and cannot have `lines`", default=False),

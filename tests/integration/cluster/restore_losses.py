@@ -753,6 +753,7 @@ class Losses(unittest.TestCase):
     def test_lost_goodwill_keeps_its_mark(self):
         self.sale({"A": 9})
         part, whole = self.bought("a", "A", 2), self.bought("b", "A", 1)
+        self.cluster.ctl_json("order", "refund", whole, "--line", "A", "--amount", "0")  # so that its goodwill ends it
 
         def goodwill():
             self.wait_persisted()

@@ -93,7 +93,7 @@ static enum result make_plan(struct model *m, const struct command *c, struct mo
         return refusal;
     }
     bool by_line = c->order_refund.lines_count > 0;
-    if (by_line && (p->amount > 0 || c->order_refund.no_money)) {
+    if (c->order_refund.goodwill || (by_line && (p->amount > 0 || c->order_refund.no_money))) {
         p->whole = plan_units(p) == plan_units(&rest) && p->amount == rest.amount;
     } else if (by_line ? plan_units(p) == plan_units(&rest)
                        : p->amount == 0 || p->amount == rest.amount) {

@@ -3746,7 +3746,7 @@ export interface components {
             }[];
             /**
              * Format: int64
-             * @description refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold unless it is all that remains. With `lines` it replaces their price
+             * @description refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold unless it is all that remains and not `goodwill`. With `lines` it replaces their price
              */
             amount?: number;
             /** @description puts the refunded units back on sale; with `amount`, it needs `lines`; default: false */
