@@ -109,7 +109,8 @@ static struct payment_outcome check_late(struct engine *e, uint32_t slot, const 
     bool accepted = outcome.accepted;
     if (!accepted && c->payment.amount == 0 && order_at(e, slot)->status == ORDER_EXPIRED &&
         sale_is_catalogue(e, order_sale(e, slot))) {
-        return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE}; /* no refund is due */
+        outcome.result = RESULT_ORDER_NOT_PAYABLE; /* no refund is due */
+        return outcome;
     }
     if (!accepted && refunded > 0) {
         outcome.late = LATE_BEING_REFUNDED;

@@ -27,3 +27,8 @@ bool late_refusal_can_be_overruled(const struct reply *r)
     return (r->flags & REPLY_RETURNED) == 0 &&
            (r->detail == LATE_SALE_REFUNDS || r->detail == LATE_NEXT_SALE);
 }
+
+bool late_refusal_is_unlisted(const struct reply *r)
+{
+    return r->result == RESULT_ORDER_NOT_PAYABLE && r->detail != LATE_REASON_UNKNOWN;
+}

@@ -30,6 +30,14 @@ static struct payment_state state_of_refused(const struct command *c, const stru
     if ((r->flags & REPLY_RETURNED) != 0) {
         return (struct payment_state){"returned", "This payment has already been refunded."};
     }
+    if (late_refusal_is_unlisted(r)) {
+        return (struct payment_state){
+            "not_recorded",
+            late_refusal_can_be_overruled(r)
+                ? "To accept it, repeat this request with `accept_late`. Otherwise do not ship "
+                  "the cart, and refund any money that you took for it."
+                : "Do not ship the cart, and refund any money that you took for it."};
+    }
     if (c->payment.amount == 0 && r->result != RESULT_OK) {
         return (struct payment_state){"not_recorded", "There is no money to refund."};
     }
@@ -49,9 +57,7 @@ static struct payment_state state_of_refused(const struct command *c, const stru
 
 static const char *cause_of(const struct reply *r)
 {
-    bool cart_stays_expired =
-        r->result == RESULT_ORDER_NOT_PAYABLE && r->order_status == ORDER_EXPIRED;
-    if (r->result == RESULT_OK || cart_stays_expired) {
+    if (r->result == RESULT_OK || late_refusal_is_unlisted(r)) {
         return late_refusal_text(r);
     }
     switch ((int)r->result) {

@@ -138,8 +138,10 @@ static void put_order(struct json_writer *w, const struct command *c, const stru
 /* Programs that confirm a free order in this way look at its status. */
 static void ignore_nothing(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    struct json_writer w = payment_outcome_begin(
-        x, PAYMENT_IGNORED, "NO_PAYMENT", "The amount is 0, so there is no payment to record.");
+    const char *detail = late_refusal_is_unlisted(r)
+                             ? late_refusal_text(r)
+                             : "The amount is 0, so there is no payment to record.";
+    struct json_writer w = payment_outcome_begin(x, PAYMENT_IGNORED, "NO_PAYMENT", detail);
     if (r->result != RESULT_NOT_FOUND) {
         put_order(&w, c, r);
     }

@@ -82,7 +82,8 @@ def test_cart_without_money(stage):
         expect(confirm(shop, order), status="paid")
     refusal = confirm(shop, late, 409)
     expect(refusal, code="ORDER_NOT_PAYABLE", order_status="expired", payment_state="not_recorded")
-    assert "after the deadline" in refusal["detail"], refusal
+    assert all(text in refusal["detail"] for text in ("after the deadline", "sold out", "refund any money")), refusal
+    assert "sold out" in shop.report("succeeded", "late", order_id=late["order_id"], amount=0)["detail"]
     assert shop.stock("last") == (0, 0, 1) and stage.items("/v1/payments?state=to_return") == []
 
 

@@ -129,6 +129,16 @@ def test_only_the_newest_cheaper_sales_are_named(shop):
     assert named_sales(advice) == [f"past{number}" for number in range(11, 1, -1)] and "older sales" in advice.stderr
 
 
+def test_a_late_cart_without_prices_gets_the_same_advice(shop):
+    shop.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR", "--late-payment", "refund", "--payment-timeout", "1ms")
+    shop.orders["flo"] = shop.cluster.ctl_json("order", "place", "shop", "--user", "flo", "--line", "M")["id"]
+    shop.cluster.wait("the expiry", lambda: shop.status("flo") == "expired")
+    detail = shop.pay("flo", amount=0).json["detail"]
+    assert "setting is `refund`" in detail and "`accept_late`" in detail, detail
+    shop.follow(shop.ctl("order", "pay", shop.orders["flo"], status=4))
+    assert shop.status("flo") == "paid"
+
+
 if __name__ == "__main__":
     require_postgres()
     with cluster_with_postgres(BUILD, "--shards", "4") as (CLUSTER, _, URL):

@@ -630,9 +630,11 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         r->detail = late;
         return pay_reply(m, o, RESULT_OK, r);
     }
+    bool stays_expired = false;
     if (refusal == RESULT_OK && !accepted && c->payment.amount == 0 &&
         model_is_catalogue(m, o->sale)) {
         m->reached[PATH_CART_NOTHING_DUE]++;
+        stays_expired = true;
         refusal = RESULT_ORDER_NOT_PAYABLE;
     }
     if (refunded > 0 && !model_room_beside_margin(m, m->format >= 3 ? 4 : 3)) {
@@ -653,7 +655,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         return_correct(m, known, accepted ? o->id : 0);
     }
     m->reached[PATH_LATE_ACCEPTED] += only_overrules;
-    if (m->format >= 8 && refusal == RESULT_OK && !accepted) {
+    if (m->format >= 8 && (refusal == RESULT_OK || stays_expired) && !accepted) {
         r->detail = refunded > 0 ? LATE_BEING_REFUNDED : late;
     }
     if (refusal == RESULT_AMOUNT_MISMATCH && c->payment.is_outdated) {

@@ -342,7 +342,7 @@ static enum ctl_exit name_late_payment(struct ctl *ctl, const char *given,
     return rv;
 }
 
-static void explain_refund_due(const struct reply *r)
+static void explain_late_refusal(const struct reply *r)
 {
     char order[ORDER_ID_TEXT_SIZE];
     order_id_format(r->order, order);
@@ -351,6 +351,8 @@ static void explain_refund_due(const struct reply *r)
         ctl_say("the payment has been refunded since");
     } else if (late_refusal_can_be_overruled(r)) {
         ctl_hint("refund the payment, or accept it: holdfastctl order pay %s --accept-late", order);
+    } else if (late_refusal_is_unlisted(r)) {
+        ctl_hint("refund any money that you took for the cart");
     } else {
         ctl_hint("refund the payment, which is listed by: holdfastctl payment list");
     }
@@ -361,7 +363,10 @@ static enum ctl_exit pay(struct ctl *ctl, struct command *command, const char *i
 {
     struct reply reply;
     enum ctl_exit rv = ctl_submit_unless(ctl, command, &reply, RESULT_ORDER_NOT_PAYABLE);
-    if (rv == CTL_REFUSED && reply.result == RESULT_ORDER_NOT_PAYABLE) {
+    if (rv == CTL_REFUSED && late_refusal_is_unlisted(&reply)) {
+        ctl_print_refusal(ctl, &reply);
+        explain_late_refusal(&reply);
+    } else if (rv == CTL_REFUSED && reply.result == RESULT_ORDER_NOT_PAYABLE) {
         refuse_payment(ctl, &reply, command);
     }
     if (rv != CTL_OK) {
@@ -374,7 +379,7 @@ static enum ctl_exit pay(struct ctl *ctl, struct command *command, const char *i
                 id);
     }
     if (reply.order_status == ORDER_REFUND_DUE) {
-        explain_refund_due(&reply);
+        explain_late_refusal(&reply);
     }
     return command->payment.accept_late && reply.order_status != ORDER_PAID ? CTL_REFUSED : CTL_OK;
 }
