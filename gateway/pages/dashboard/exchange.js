@@ -1,7 +1,7 @@
 /* Exchange and hand-over: asks for the new articles or the new buyer, then confirms what happens to the units and the money. */
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
-import { $, count, list, make, put } from "./parts.js"
+import { $, count, decimalsOf, list, make, parseAmount, put } from "./parts.js"
 import { change, confirm, showDialog, tell } from "./question.js"
 
 const SINGLE_UNITS_MAX = 10 /* with more units, one choice stands for a whole order line */
@@ -20,9 +20,11 @@ function merge(lines) {
     return [...units].map(([sku, quantity]) => ({ sku, quantity }))
 }
 
+const without = (lines, others) => merge([...lines, ...others.map(({ sku, quantity }) => ({ sku, quantity: -quantity }))]).filter(line => line.quantity > 0)
+
 /* Gives the new buyer, which can be empty, or null after Go back. */
 async function showChoices(name, choices) {
-    const d = $(".exchange"), user = d.querySelector("input")
+    const d = $(".exchange"), user = d.querySelector(".buyer input")
     put(d.querySelector("h2"), `Exchange ${name}`)
     d.querySelector("p").replaceChildren(...choices)
     user.value = ""
@@ -30,17 +32,44 @@ async function showChoices(name, choices) {
     return await showDialog(d) ? user.value.trim() : null
 }
 
+const labelled = (text, control) => make("label", {}, make("span", { textContent: text }), control)
+
+/* As choose(). A catalogue has no offers, so staff type the new SKU, and its price if the cart has prices and does not hold it. */
+async function chooseForCart(name, order, sale, sum) {
+    const held = heldLines(order), hasPrices = order.lines.some(line => line.unit_price > 0)
+    const decimals = decimalsOf(order.currency, sale.currency_decimals)
+    const old = make("select", {}, ...held.map(line =>
+        make("option", { value: line.sku, textContent: articleOf(line, sale) + (hasPrices ? `, ${sum(line.unit_price)} each` : "") })))
+    const units = make("input", { type: "number", required: true, min: 1, value: 1 })
+    const sku = make("input", { autocomplete: "off", spellcheck: false })
+    const price = make("input", { autocomplete: "off", inputMode: "decimal", required: true })
+    function validate() {
+        const wanted = sku.value.trim(), same = held.find(line => line.sku === wanted)
+        units.max = held[old.selectedIndex].quantity
+        price.disabled = !hasPrices || wanted === "" || same !== undefined
+        price.placeholder = same ? sum(same.unit_price) : ""
+        if (price.disabled) price.value = ""
+        price.setCustomValidity(parseAmount(price.value, decimals) >= 0 ? "" : `Enter a number with at most ${decimals} decimal places.`)
+    }
+    old.onchange = sku.oninput = price.oninput = validate
+    validate()
+    const fields = [labelled("Article that comes back", old), labelled("Units", units), labelled("SKU that the buyer gets instead", sku)]
+    if (hasPrices) fields.push(labelled(`Its unit price in ${order.currency}`, price))
+    const user = await showChoices(name, fields)
+    if (user === null) return null
+    const wanted = sku.value.trim() || old.value, quantity = units.valueAsNumber
+    const lines = without([...held, { sku: wanted, quantity }], [{ sku: old.value, quantity }])
+    if (!price.disabled) lines.at(-1).unit_price = parseAmount(price.value, decimals)
+    return { lines, user }
+}
+
 /* Gives {lines, user}, or null after Go back. prices: by SKU. */
 async function choose(name, held, sale, prices, sum) {
-    if (sale.catalogue) {
-        const user = await showChoices(name, ["A catalogue has no list of articles and prices. To exchange articles, use your shop system or holdfastctl order exchange."])
-        return user === null ? null : { lines: held, user }
-    }
     const rows = unitsOf(held) > SINGLE_UNITS_MAX ? held : held.flatMap(line => Array(line.quantity).fill({ ...line, quantity: 1 }))
     const soldOut = sku => !held.some(line => line.sku === sku) && sale.offers.find(o => o.sku === sku).sold_out
     const selects = rows.map(row => make("select", {}, ...[...prices].map(([sku, price]) =>
         make("option", { value: sku, selected: sku === row.sku, textContent: `${articleOf({ sku }, sale)}, ${sum(price)}${soldOut(sku) ? ", sold out" : ""}` }))))
-    const user = await showChoices(name, rows.map((row, i) => make("label", {}, make("span", { textContent: `Instead of ${articleOf(row, sale)}` }), selects[i])))
+    const user = await showChoices(name, rows.map((row, i) => labelled(`Instead of ${articleOf(row, sale)}`, selects[i])))
     return user === null ? null : { lines: merge(rows.map((row, i) => ({ sku: selects[i].value, quantity: row.quantity }))), user }
 }
 
@@ -60,15 +89,16 @@ export async function exchange(order, name, sum) {
     if (!sale) return await tell("Nothing was changed", "The articles of the sale cannot be read now. Try again.") && ""
     /* An article that the order holds keeps its price. */
     const held = heldLines(order), prices = new Map([...sale.offers, ...held].map(item => [item.sku, item.unit_price]))
-    const chosen = await choose(name, held, sale, prices, sum)
+    const chosen = sale.catalogue ? await chooseForCart(name, order, sale, sum) : await choose(name, held, sale, prices, sum)
     if (!chosen) return ""
     const { lines, user } = chosen, paid = order.status === "paid", handsOver = user !== "" && user !== order.user_id
     const givesBack = held.some(h => (lines.find(line => line.sku === h.sku)?.quantity ?? 0) < h.quantity)
     if (!givesBack && !handsOver) return await tell("Nothing was changed", "Choose another article or another buyer.") && ""
-    const priceOf = all => all.reduce((total, line) => total + prices.get(line.sku) * line.quantity, 0)
+    const priceOf = all => all.reduce((total, line) => total + (line.unit_price ?? prices.get(line.sku) ?? 0) * line.quantity, 0)
     const difference = priceOf(lines) - priceOf(held), waives = paid && difference > 0
     const loss = handsOver ? `${order.user_id} loses ${articlesOf(held, sale)}. ` : ""
-    const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${articlesOf(lines, sale)}. ${aboutMoney(order, sale, difference, sum)}`,
+    const changes = givesBack && isLong(lines) ? `, with ${articlesOf(without(lines, held), sale)} instead of ${articlesOf(without(held, lines), sale)}` : ""
+    const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${articlesOf(lines, sale)}${changes}. ${aboutMoney(order, sale, difference, sum)}`,
         waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over",
         paid && givesBack ? { label: "What becomes of the units that come back?", options: [["yes", "On sale again"], ["no", "Not for sale again"]] } : undefined)
     const done = restock && await change(`Exchange ${name}`, `/v1/orders/${order.order_id}/exchange`,

@@ -112,7 +112,8 @@ function factsOf(order, sale, sum) {
     const takenBack = order.status === "paid" && !order.replaced_by ? order.lines.filter(line => line.refunded > 0) : []
     const facts = [["Article", foldedArticles(order.lines, sale)], ["Sale", sale ? titleOf(sale) : order.sale_id], ...amounts, ...Object.entries({
         "Taken back": foldedArticles(takenBack.map(line => ({ sku: line.sku, quantity: line.refunded })), sale),
-        "Refunded": order.refunded_amount > 0 && sum(order.refunded_amount), "Ordered": moment(Date.parse(order.created_at)),
+        "Refunded": order.refunded_amount > 0 && sum(order.refunded_amount), "As goodwill": order.goodwill_amount > 0 && sum(order.goodwill_amount),
+        "Ordered": moment(Date.parse(order.created_at)),
         "Pay by": waits && `${moment(pay_by)}, in ${duration(pay_by - now())}`, "Buyer": order.user_id, "Order": nameOf(order) !== order.order_id && order.order_id,
         [order.paid_with ? "Exchanged from" : "Replaces"]: linkTo(order.replaces), "Paid with": linkTo(order.paid_with),
         [order.status === "cancelled" ? "Replaced by" : "Exchanged for"]: linkTo(order.replaced_by), "Exchanges": order.exchanges_closed && "closed to the buyer",

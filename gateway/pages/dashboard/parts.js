@@ -66,6 +66,13 @@ export function list(words) {
 /* decimals: the sale's, if it is known. */
 export const decimalsOf = (currency, decimals) => decimals ?? new Intl.NumberFormat("en", { style: "currency", currency }).resolvedOptions().maximumFractionDigits
 
+/* Minor units of a text such as "12.5" or "12,50". NaN if it is no amount, and undefined if it is empty. */
+export function parseAmount(text, decimals) {
+    if (text.trim() === "") return undefined
+    const [, whole, fraction = ""] = /^\s*(\d+)(?:[.,](\d+))?\s*$/.exec(text) ?? []
+    return whole === undefined || fraction.length > decimals ? NaN : Number(whole + fraction.padEnd(decimals, "0"))
+}
+
 export function money(amount, currency, decimals) {
     const format = new Intl.NumberFormat("en", { style: "currency", currency, currencyDisplay: "narrowSymbol",
         ...decimals === undefined ? {} : { minimumFractionDigits: decimals, maximumFractionDigits: decimals } })

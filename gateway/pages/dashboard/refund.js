@@ -2,22 +2,15 @@
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
 import { articleOf, articlesOf, deductionText, heldLines, isLong, unitsOf } from "./exchange.js"
-import { $, decimalsOf, make, put } from "./parts.js"
+import { $, decimalsOf, make, parseAmount, put } from "./parts.js"
 import { change, confirm, showDialog, tell } from "./question.js"
 
 /* The units that left the stock with the order's last refund. */
 export const restockableLines = order => order.lines.filter(line => line.restockable > 0).map(line => ({ sku: line.sku, quantity: line.restockable }))
 
-/* Minor units of a text such as "12.5" or "12,50". NaN if it is no amount, and undefined if it is empty. */
-function parseAmount(text, decimals) {
-    if (text.trim() === "") return undefined
-    const [, whole, fraction = ""] = /^\s*(\d+)(?:[.,](\d+))?\s*$/.exec(text) ?? []
-    return whole === undefined || fraction.length > decimals ? NaN : Number(whole + fraction.padEnd(decimals, "0"))
-}
-
-/* Gives {lines, amount}, or null after Go back. money: {left, decimals, sum}; without it, no amount is asked for. */
+/* Gives {lines, amount, goodwill}, or null after Go back. money: {left, decimals, sum}; without it, no amount is asked for. */
 async function choose(title, offered, sale, money) {
-    const d = $(".refund"), field = d.querySelector(".amount input")
+    const d = $(".refund"), field = d.querySelector(".amount input"), goodwill = d.querySelector(".goodwill input")
     const inputs = offered.map(line => make("input", { type: "number", required: true, min: 0, max: line.quantity, value: line.quantity }))
     const chosenLines = () => offered.map((line, i) => ({ sku: line.sku, quantity: inputs[i].valueAsNumber })).filter(line => line.quantity > 0)
     const chosenAmount = () => money && parseAmount(field.value, money.decimals)
@@ -26,32 +19,38 @@ async function choose(title, offered, sale, money) {
         let problem = ""
         if (Number.isNaN(amount)) problem = `Enter a number with at most ${money.decimals} decimal places.`
         else if (amount > money?.left) problem = `At most ${money.sum(money.left)} can be refunded.`
+        else if (goodwill.checked && (units > 0 || !amount)) problem = "For goodwill, enter an amount and no units."
         else if (units === 0 && !amount && !(all && amount === undefined)) problem = money ? "Choose units, or enter an amount." : "Choose units."
         field.setCustomValidity(money ? problem : "")
         inputs[0]?.setCustomValidity(money ? "" : problem)
         if (all) field.placeholder = money?.sum(money.left) ?? ""
         else field.placeholder = units > 0 ? "Their price, less discounts" : ""
     }
+    function chooseNoUnits() {
+        for (const input of inputs) input.value = 0
+        validate()
+    }
     put(d.querySelector("h2"), title)
     d.querySelector("p").replaceChildren(...offered.map((line, i) =>
         make("label", {}, make("span", { textContent: `Units of ${articleOf({ sku: line.sku }, sale)} (up to ${line.quantity})` }), inputs[i])))
     if (isLong(offered)) {
-        d.querySelector("p").prepend(make("button", { type: "button", textContent: "Set all to 0", onclick: () => {
-            for (const input of inputs) input.value = 0
-            validate()
-        } }))
+        d.querySelector("p").prepend(make("button", { type: "button", textContent: "Set all to 0", onclick: chooseNoUnits }))
     }
     d.querySelector(".amount").hidden = !money
     put(d.querySelector(".amount span"), money ? `Amount (optional, from 0 to ${money.sum(money.left)})` : "")
     field.value = ""
+    d.querySelector(".goodwill").hidden = !money?.left || offered.length === 0
+    goodwill.checked = false
+    goodwill.onchange = () => goodwill.checked && chooseNoUnits()
     d.oninput = validate
     validate()
     d.querySelector("div > [type=button]").onclick = () => d.close() /* Enter in a field continues */
-    return await showDialog(d) ? { lines: chosenLines(), amount: chosenAmount() } : null
+    return await showDialog(d) ? { lines: chosenLines(), amount: chosenAmount(), goodwill: goodwill.checked } : null
 }
 
 /* What a choice means: the request without `restock`, the amount if it is known, and the sentence for the question. */
-function plan({ lines, amount }, held, sale, { left, sum }) {
+function plan({ lines, amount, goodwill }, held, sale, { left, sum }) {
+    if (goodwill) return { body: { amount, goodwill }, amount, text: `The buyer gets ${sum(amount)} back as goodwill, and keeps the units.` }
     const all = unitsOf(lines) === unitsOf(held)
     if (all && (amount ?? left) === left) return { body: {}, amount: left, text: `The order ends, and the buyer gets ${sum(left)} back.` }
     if (lines.length === 0) {

@@ -38,14 +38,16 @@ def look_up(driver, order, state):
     wait_for_card(driver, order, state)
 
 
-def exchange(driver, c, order, skus, user, button):
-    """Returns the question that was confirmed, and the new order."""
+def exchange(driver, c, order, skus, user, button, typed=()):
+    """typed: a cart's units, new SKU and price. Returns the question that was confirmed, and the new order."""
     press_with_keys(driver, "Exchange…")
     eventually(driver, lambda: driver.find_element(By.CLASS_NAME, "exchange").is_displayed(), "nothing can be chosen")
     for select, sku in zip(driver.find_elements(By.CSS_SELECTOR, ".exchange select"), skus, strict=True):
         Select(select).select_by_value(sku)
+    for field, value in zip(driver.find_elements(By.CSS_SELECTOR, ".exchange p input"), typed, strict=False):
+        field.send_keys(Keys.CONTROL + "a" + Keys.NULL + value)
     assert not (found := axe.findings(driver) if axe.is_there() else []), found
-    driver.find_element(By.CSS_SELECTOR, ".exchange input").send_keys(user + Keys.ENTER)
+    driver.find_element(By.CSS_SELECTOR, ".exchange .buyer input").send_keys(user + Keys.ENTER)
     eventually(driver, lambda: text_of(driver, ".ask .go") == button, f"no button says {button}")
     question = text_of(driver, ".ask p")
     press_with_keys(driver, button)
@@ -202,14 +204,34 @@ def check_long_cart(driver, c):
     c.stage.pay(order, "cart", 0)
     look_up(driver, order, "paid")
     assert text_of(driver, ".found dd") == "200 units of 100 articles"
-    question, order = exchange(driver, c, order, [], "bob", "Hand over")
+    question, order = exchange(driver, c, order, ["part-0"], "bob", "Hand over")
     assert question.startswith("ann loses 200 units of 100 articles."), question
+    question, order = exchange(driver, c, order, ["part-7"], "", "Exchange", ["2", "seat"])
+    assert "with 2 × seat instead of 2 × part-7. No money" in question, question
     press_with_keys(driver, "Refund…")
     eventually(driver, lambda: driver.find_element(By.CLASS_NAME, "refund").is_displayed(), "nothing can be chosen")
     press_with_keys(driver, "Set all to 0")
     driver.find_element(By.CSS_SELECTOR, ".refund input").send_keys(Keys.ARROW_UP + Keys.ENTER)
     confirm(driver, "Refund", "yes")
     eventually(driver, lambda: facts(driver).get("Taken back") == "part-0", "the unit is not taken back")
+
+
+def check_priced_cart(driver, c):
+    def held():
+        return [(line["sku"], line["quantity"], line["unit_price"]) for line in c.ctl_json("order", "get", order)["lines"]]
+    cart = {"sale_id": "shop", "user_id": "ivy", "lines": [{"sku": "adult", "quantity": 3, "unit_price": 2000}]}
+    order = c.stage.expect(201, "POST", "/v1/orders", cart, who="backend", key="priced").json["order_id"]
+    c.stage.pay(order, "priced", 6000)
+    look_up(driver, order, "paid")
+    assert "For goodwill" in choose(driver, "Refund…", "3", "", Keys.SPACE) and "For goodwill" in fill(driver, "1", "5")
+    fill(driver, "0", "5")
+    assert "as goodwill" in confirm(driver, "Refund €5.00")
+    eventually(driver, lambda: facts(driver).get("As goodwill") == "€5.00", "the refund is not marked")
+
+    _, order = exchange(driver, c, order, ["adult"], "", "Exchange", ["2", "child", "12,50"])
+    assert held() == [("adult", 1, 2000), ("child", 2, 1250)] and "Now refund €15.00" in text_of(driver, ".find p")
+    _, order = exchange(driver, c, order, ["child"], "", "Waive €15.00 and exchange", ["2", "adult"])
+    assert held() == [("adult", 3, 2000)]
 
 
 def main(build):
@@ -237,6 +259,7 @@ def main(build):
         check_refunds(driver, c)
         check_restock(driver, c)
         check_long_cart(driver, c)
+        check_priced_cart(driver, c)
         check_log(driver, "favicon")
     print("ok")
 
