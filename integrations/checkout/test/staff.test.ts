@@ -1,6 +1,7 @@
 // The staff page, used over HTTP by three people who have one role each. packed.slow.test.ts uses it in Chromium.
 import assert from "node:assert/strict"
 import { after, describe, test } from "node:test"
+import { Signal } from "@holdfast/fixture"
 import { stringify } from "csv-stringify/sync"
 import pg from "pg"
 import { type Choices, type Purchase, Shop, until } from "./support/index.js"
@@ -335,4 +336,54 @@ test("goodwill needs format 8 and is not deducted from a return, and support see
     const { text } = await support.act(unmarked.order, "refund-part", { units0: "1" })
     assert.equal(text.match(/45.10 EUR was deducted. The price of these units has fallen/g)?.length, 2, text)
     assert.deepEqual(await refundsOf(unmarked), [10_000, 7490])
+})
+
+describe("in the cluster that now has format 8", { concurrency: true }, () => {
+    test("goodwill does not keep the parcel from its buyer, even if it is all the money", async () => {
+        const sale = await shop.createSale(), purchase = await buy(sale)
+        for (const amount of ["120", "4.90"]) {
+            await support.act(purchase.order, "refund-part", { amount, goodwill: "on" })
+            await shop.idle()
+            assert.deepEqual(await list(sale, "order_id", "hold"), [[purchase.order, ""]])
+        }
+        assert.deepEqual(await refundsOf(purchase), [12_000, 490])
+    })
+
+    /** The shop accepts a late payment while the request for its refund waits at Stripe. Returns the order's hold at that time. */
+    async function acceptDuringRefund(fault?: 500): Promise<Purchase & { hold?: string }> {
+        const purchase = await nearDeadline(shop, { late_payment: "refund" }), arrived = new Signal(), proceed = new Signal()
+        shop.stripe.hook({
+            before: async ({ operation, email }) => {
+                if (operation !== "refunds.create" || email !== purchase.email) return
+                arrived.fire()
+                await proceed.fired
+                return fault
+            },
+        })
+        await beforeExpiry(shop, purchase, async () => {
+            await untilLate(shop, purchase.order, purchase.payBy)
+            purchase.checkout.pay()
+        })
+        await arrived.fired
+        await shop.cluster.ctl("order", "pay", purchase.order, "--accept-late")
+        const [hold] = (await list(purchase.buyer.sale, "hold")).flat()
+        proceed.fire()
+        await shop.idle()
+        return { ...purchase, hold }
+    }
+
+    test("a late payment that is accepted during its refund ships nothing", async () => {
+        const purchase = await acceptDuringRefund()
+        assert.deepEqual(await refundsOf(purchase), [12_490])
+        assert.deepEqual(await list(purchase.buyer.sale, "hold"), [])
+        assert.match(purchase.hold ?? "not listed", /late payment/)
+    })
+
+    test("if Stripe may still make that refund after an error, the order is held until support releases it", async () => {
+        const purchase = await acceptDuringRefund(500)
+        assert.match((await list(purchase.buyer.sale, "hold")).join(), /late payment/)
+        await support.act(purchase.order, "release")
+        assert.deepEqual(await list(purchase.buyer.sale, "hold"), [[""]])
+        assert.deepEqual(await refundsOf(purchase), [])
+    })
 })

@@ -7,6 +7,9 @@ export interface Hold {
     reason: string
 }
 
+/** The cause and reason of the hold that every refused late payment gets, in case the shop accepts it during its refund. */
+export const LATE_REFUND = "its late payment may be refunded: check at Stripe"
+
 /** Replaces the session's causes. It is one statement, so that it cannot undo a concurrent release. */
 export async function setHolds(db: Queryable, sessionId: string, holds: Hold[]): Promise<void> {
     await db.query(`

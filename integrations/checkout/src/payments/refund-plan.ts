@@ -159,14 +159,15 @@ export function keptAfterDispute(money: Money, ledger: Ledger): number {
     return money.disputes.some(dispute => dispute.reinstated > 0) ? restOf(money) - ledger.owed() : 0
 }
 
-/** Whether the shop has recorded enough refunds without units to cover a unit that is still to be shipped. */
+/** Whether the shop has recorded enough refunds without units to cover a unit that is still to be shipped. Goodwill covers none. */
 function coversUnit(money: Money, { order, lines }: Accepted): boolean {
     const units = lines.map(line => ({ price: line.unit_price, count: line.quantity - (line.refunded ?? 0) }))
         .filter(({ price, count }) => price > 0 && count > 0)
     const discounted = order.goods_amount + sum((order.extras ?? []).filter(extra => extra.amount < 0))
     const share = discounted / order.goods_amount
     const takenBack = Math.max(order.goods_amount - units.reduce((total, unit) => total + unit.price * unit.count, 0), 0)
-    const withoutUnits = order.refunded_amount - sum(madeAtStripe(money)) - sum(money.disputes) - Math.floor(takenBack * share)
+    const unmarked = order.refunded_amount - (order.goodwill_amount ?? 0)
+    const withoutUnits = unmarked - sum(madeAtStripe(money)) - sum(money.disputes) - Math.floor(takenBack * share)
     return withoutUnits > 0 && units.some(({ price }) => withoutUnits >= Math.floor(price * share))
 }
 

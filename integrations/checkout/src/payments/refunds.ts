@@ -14,7 +14,7 @@ import { CALL_OFF_REASON, findCallOff, requestUndo } from "../owner/call-off.js"
 import type { Service } from "../service.js"
 import { toStripe } from "./currency.js"
 import type { Debt } from "./debts.js"
-import { setHolds, type Hold } from "./holds.js"
+import { LATE_REFUND, setHolds, type Hold } from "./holds.js"
 import { Ledger, type Entry } from "./ledger.js"
 import { ADVICE, NO_FUNDS, NO_PERMISSION } from "./refund-advice.js"
 import {
@@ -43,8 +43,10 @@ interface Stored {
 /** The reason of a refund that the shop pays without Stripe. */
 const MANUAL = /^\s*manual\b/i
 
-/** The reason of a hold that only staff can end. Its causes start with this text. */
 const TO_CHECK = "its refunds need to be checked"
+
+/** The reasons of the holds that only staff can end. Their causes start with these texts. */
+const LASTING = [TO_CHECK, LATE_REFUND]
 
 /** An older order may have been pruned. */
 const LOST_AGE_MAX_MS = 30 * 24 * 3600_000
@@ -141,14 +143,21 @@ export class Refunds {
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
-    async returnPayment({ outcome, reason, detail }: Schemas["PaymentOutcome"]): Promise<void> {
+    async returnPayment({ outcome, reason, detail, order_id }: Schemas["PaymentOutcome"]): Promise<void> {
         this.ledger.match(this.settlements, this.money.refunds)
         if (reason === "AMOUNT_MISMATCH") await this.alert({ problem: "mismatch", amount: this.payment.amount }, detail)
         if (outcome === "unmatched") return this.execute({ is: "lost" })
         // If the money had gone back before the first report, holdfast ignores it even after a won dispute has listed it.
         if (outcome === "ignored" && !this.listed) return this.execute({ is: "marked" })
+        if (outcome === "refund_due") await this.holdLateOrder(order_id ?? this.row.order_id)
         if (this.payment.amount > 0) return this.execute({ is: "rejected" })
         await this.service.holdfast.call("paymentReturned", { path: { payment: this.payment.id } })
+    }
+
+    /** The hold is stored before the order is read, so an order that the shop accepts is either held or not refunded. */
+    private async holdLateOrder(id: string): Promise<void> {
+        await this.hold([...holdsAtStripe(this.money), { cause: LATE_REFUND, reason: LATE_REFUND }])
+        if ((await this.service.order(id))?.status === "paid") throw new NotYet("The shop has just accepted the late payment.")
     }
 
     /** For a payment that has paid an order which holdfast no longer has, or no longer as paid. */
@@ -290,9 +299,9 @@ export class Refunds {
     }
 
     private async hold(present: Hold[]): Promise<void> {
-        const lasting = this.stored.hold_causes
-            .filter(cause => cause.startsWith(TO_CHECK) && !present.some(hold => hold.cause === cause))
-        const holds = [...present, ...lasting.map(cause => ({ cause, reason: TO_CHECK }))]
+        const lasting = this.stored.hold_causes.filter(cause => !present.some(hold => hold.cause === cause))
+            .flatMap(cause => LASTING.filter(reason => cause.startsWith(reason)).map(reason => ({ cause, reason })))
+        const holds = [...present, ...lasting]
         const causes = holds.map(hold => hold.cause)
         // The hold of an earlier release has no causes.
         if (this.row.hold === null && isDeepStrictEqual(causes, this.stored.hold_causes)) return

@@ -2,6 +2,7 @@
 import type { Schemas } from "@holdfast/client"
 import type { Queryable } from "../database.js"
 import { PROGRESS, type Progress } from "../payments/debts.js"
+import { LATE_REFUND } from "../payments/holds.js"
 import { isFromTestMode, type Address, type Terms } from "../payments/sessions.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
@@ -37,23 +38,26 @@ export interface OrderDetails extends OrderRecord {
 
 export async function recordsOf(db: Queryable, orders: Order[]): Promise<OrderRecord[]> {
     // Subqueries keep the plan to index lookups, also while the statistics are still those from before the sale.
+    // A late payment that the shop has accepted counts even before its job has noticed that.
     const { rows } = await db.query<Omit<OrderRecord, "order">>(`
         SELECT paid_with, payment.*, delivery.*,
                (SELECT email FROM checkout.buyers WHERE user_id = o.user_id),
                (SELECT shipped_at FROM checkout.shipments WHERE order_id = o.id),
                (SELECT coalesce(json_agg(json_build_object('tracking', tracking, 'carrier', carrier) ORDER BY tracking), '[]')
                 FROM checkout.parcels WHERE order_id = o.id) AS parcels
-        FROM unnest($1::text[], $2::text[], $3::text[]) WITH ORDINALITY AS o (id, paid_with, user_id, position)
+        FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) WITH ORDINALITY AS o (id, paid_with, user_id, status, position)
         LEFT JOIN LATERAL (
             SELECT id AS session_id, payment_intent, user_id AS payer_id, terms->'labels' AS labels, hold, ${PROGRESS} AS progress
-            FROM checkout.sessions WHERE order_id = paid_with AND state = 'paid' LIMIT 1) AS payment ON true
+            FROM checkout.sessions
+            WHERE order_id = paid_with AND (state = 'paid' OR o.status = 'paid' AND $5 = ANY (hold_causes))
+            ORDER BY state <> 'paid' LIMIT 1) AS payment ON true
         LEFT JOIN LATERAL (
             SELECT id AS address_id, address, place_key FROM checkout.deliveries
             WHERE order_id = paid_with AND (user_id = o.user_id OR paid_with = o.id AND user_id = payer_id)
             ORDER BY address_id DESC LIMIT 1) AS delivery ON true
         ORDER BY position`,
     [orders.map(order => order.order_id), orders.map(order => order.paid_with ?? order.order_id),
-        orders.map(order => order.user_id)])
+        orders.map(order => order.user_id), orders.map(order => order.status), LATE_REFUND])
     return rows.map((row, index) => Object.assign(row, { order: orders[index]! }))
 }
 
