@@ -9,11 +9,12 @@
 CREATE OR REPLACE FUNCTION holdfast.adopt(old_cluster uuid, new_cluster uuid, last_sequence bigint, last_index bigint,
                                           acked bigint[])
 RETURNS TABLE (events bigint, orders bigint, changed_orders bigint, payments bigint, eligibilities bigint)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 #variable_conflict use_column
 DECLARE
     owner   holdfast.cluster%ROWTYPE;
     touched bigint;
+    changed text[]; -- only the events of these orders are sorted
 BEGIN
     -- Waits for a transaction of a persister that is under way; every later one of the old cluster fails.
     PERFORM FROM holdfast.watermark w ORDER BY w.shard FOR UPDATE;
@@ -46,12 +47,15 @@ BEGIN
     END IF;
 
     -- Orders of before that changed after: back to their last event of before.
+    changed := ARRAY(SELECT holdfast.order_id_text(o.id) FROM holdfast.orders o
+                     WHERE o.created_index <= last_index AND o.changed_index > last_index);
     CREATE TEMPORARY TABLE rewound ON COMMIT DROP AS
         SELECT o.id, o.shard, e.type, e.payload, e.log_index, e.created_at
         FROM holdfast.orders o
         LEFT JOIN (SELECT DISTINCT ON (x.shard, x.aggregateid) x.*
                    FROM holdfast.events x
                    WHERE x.aggregatetype = 'order' AND x.type LIKE 'order.%' AND x.sequence <= last_sequence
+                     AND x.aggregateid = ANY (changed)
                    ORDER BY x.shard, x.aggregateid, x.sequence DESC) e
             ON e.shard = o.shard AND e.aggregateid = holdfast.order_id_text(o.id)
         WHERE o.created_index <= last_index AND o.changed_index > last_index;
@@ -258,26 +262,25 @@ BEGIN
     RETURN NULL;
 END $$;
 
--- Details that changed after the backup are as they were.
+-- Details that changed after the backup are as they were. The outbox has no index by order, so it is read once for all of them.
 CREATE OR REPLACE FUNCTION holdfast.rewind_details() RETURNS trigger
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
-    x record;
+    changed text[] := ARRAY(SELECT DISTINCT a.content ->> 'aggregateid' FROM holdfast.set_aside a
+                            WHERE a.kind = 'event' AND a.set_aside_at = now()
+                              AND (a.content ->> 'type' = 'order.updated' OR a.content -> 'payload' ? 'replaced_by'));
+    e record;
 BEGIN
-    FOR x IN
-        SELECT DISTINCT a.shard, a.content ->> 'aggregateid' AS aggregateid
-        FROM holdfast.set_aside a
-        WHERE a.kind = 'event' AND a.set_aside_at = now()
-          AND (a.content ->> 'type' = 'order.updated' OR a.content -> 'payload' ? 'replaced_by')
+    FOR e IN
+        SELECT DISTINCT ON (x.shard, x.aggregateid) x.shard, holdfast.order_id(x.aggregateid) AS order_id, x.payload
+        FROM holdfast.events x
+        WHERE x.aggregateid = ANY (changed) AND x.aggregatetype = 'order' AND x.type LIKE 'order.%'
+        ORDER BY x.shard, x.aggregateid, x.sequence DESC
     LOOP
         UPDATE holdfast.orders o
             SET pay_by = (e.payload ->> 'pay_by')::timestamptz, reference = e.payload ->> 'reference',
                 note = e.payload ->> 'note', replaced_by = holdfast.order_id(e.payload ->> 'replaced_by')
-            FROM (SELECT y.payload FROM holdfast.events y
-                  WHERE y.shard = x.shard AND y.aggregateid = x.aggregateid AND y.aggregatetype = 'order'
-                    AND y.type LIKE 'order.%'
-                  ORDER BY y.sequence DESC LIMIT 1) e
-            WHERE o.id = holdfast.order_id(x.aggregateid) AND o.shard = x.shard;
+            WHERE o.id = e.order_id AND o.shard = e.shard;
     END LOOP;
     RETURN NULL;
 END $$;
