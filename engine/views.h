@@ -229,6 +229,9 @@ uint64_t engine_events_next(const struct engine *e);
  * than before makes them unacknowledged again. */
 uint64_t engine_events_oldest(const struct engine *e);
 uint64_t engine_events_acked(const struct engine *e, uint32_t shard); /* watermark of a shard */
+/* The first entry of the SKU's ledger among the queued events from `sequence` to below `end`. Without one, at least `end`. */
+uint64_t engine_find_stock_change(const struct engine *e, struct str sku, uint64_t sequence,
+                                  uint64_t end);
 /* Copies views of events from `sequence` on; returns how many (0: none that new). */
 size_t engine_read_events(const struct engine *e, uint64_t sequence, struct event_view *out,
                           size_t max);

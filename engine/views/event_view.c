@@ -205,6 +205,19 @@ size_t engine_read_events(const struct engine *e, uint64_t sequence, struct even
     return count;
 }
 
+uint64_t engine_find_stock_change(const struct engine *e, struct str sku, uint64_t sequence,
+                                  uint64_t end)
+{
+    for (; sequence < end; sequence++) {
+        uint32_t slot = event_slot(e, sequence);
+        if (event_at(e, slot)->kind == EVENT_STOCK_CHANGED &&
+            str_equal(sku_id(sku_at(e, event_stock_at(e, slot)->sku)), sku)) {
+            break;
+        }
+    }
+    return sequence;
+}
+
 bool engine_get_event_stamp(const struct engine *e, uint64_t sequence, struct event_stamp *out)
 {
     if (sequence < engine_events_oldest(e) || sequence >= e->root->event_next) {

@@ -13,8 +13,6 @@
 #include "base/clock.h"
 #include "proto/record/order_id.h"
 
-#define HELD_BACK_AT " held back for lost orders at "
-
 void held_back_write_reason(char out[static REASON_SIZE_MAX + 1], int64_t units, int64_t now_ms)
 {
     char now[CLOCK_RFC3339_SIZE];

@@ -20,6 +20,7 @@
 #define HELD_BACK_TERM_MIN  65536u
 
 #define HELD_BACK_PAGE_ITEMS 500
+#define HELD_BACK_AT         " held back for lost orders at "
 #define HELD_BACK_RELEASE    "lost order " /* and the order's id */
 
 /* How the idempotency keys of the commands that settle the losses of a restore begin. */

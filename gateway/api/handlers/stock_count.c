@@ -36,6 +36,7 @@ Holdfast__ListStockChanges stock_count_ledger_page(const struct stock_count *cou
     list.sku = (char *)(uintptr_t)count->sku.ptr;
     list.cursor = (char *)(uintptr_t)cursor;
     list.limit = HELD_BACK_PAGE_ITEMS;
+    list.held_back = true;
     return list;
 }
 

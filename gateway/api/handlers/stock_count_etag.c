@@ -114,6 +114,7 @@ static void try_next_total(struct exchange *x)
         upstream_submit_how(x, &c, UPSTREAM_ALL, tried_total);
     } else if (!retry->has_read_ledger) {
         Holdfast__ListStockChanges list = stock_count_ledger_page(&x->count, "");
+        list.held_back = false; /* It looks for an ordinary count. */
         retry->has_read_ledger = true;
         upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list,
                       UPSTREAM_NEWEST | UPSTREAM_ALL, add_from_ledger);

@@ -27,8 +27,7 @@ bool reads_page(struct exchange *x, Holdfast__List *list)
     return true;
 }
 
-_Static_assert(sizeof(Holdfast__ListMissing) == sizeof(Holdfast__ListStockChanges) &&
-                   sizeof(Holdfast__ListMissing) == sizeof(Holdfast__ListSaleChanges),
+_Static_assert(sizeof(Holdfast__ListMissing) == sizeof(Holdfast__ListSaleChanges),
                "these messages are alike");
 
 void reads_list(struct exchange *x, unsigned how, exchange_response_cb done)
@@ -45,7 +44,13 @@ void reads_list(struct exchange *x, unsigned how, exchange_response_cb done)
     }
     if (message == &holdfast__list__descriptor) {
         upstream_read(x, what, &list, how, done);
-    } else { /* changes and what is missing have messages of their own, which are all alike */
+    } else if (what == HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES) {
+        Holdfast__ListStockChanges changes = HOLDFAST__LIST_STOCK_CHANGES__INIT;
+        changes.sku = list.sale;
+        changes.cursor = list.cursor;
+        changes.limit = list.limit;
+        upstream_read(x, what, &changes, how, done);
+    } else { /* a sale's changes and what is missing have messages of their own, which are alike */
         Holdfast__ListMissing own = {PROTOBUF_C_MESSAGE_INIT(message), list.sale, list.cursor,
                                      list.limit};
         upstream_read(x, what, &own, how, done);

@@ -61,9 +61,6 @@ void history_free(struct history *h)
 static void *read_stock(struct history *h, const struct event_view *v, uint64_t *changes)
 {
     (void)changes;
-    if (v->kind != EVENT_STOCK_CHANGED || !str_equal(v->stock.sku, str_from(h->question.of))) {
-        return NULL;
-    }
     Holdfast__StockChange *m = arena_alloc(&h->arena, sizeof *m);
     holdfast__stock_change__init(m);
     m->sequence = v->sequence;
@@ -169,10 +166,19 @@ static void *read_money(struct history *h, const struct event_view *v, uint64_t 
     return m;
 }
 
+/* A batch of counts reads a thousand ledgers, which must not each make a view of every waiting event. */
+static uint64_t skip_others(const struct history *h, const struct engine *e, uint64_t at,
+                            uint64_t end)
+{
+    return h->question.kind == HISTORY_STOCK
+               ? engine_find_stock_change(e, str_from(h->question.of), at, end)
+               : at;
+}
+
 /* Takes the events that PostgreSQL may not have yet. False: it is too far behind. */
 static bool gather(struct history *h, const struct engine *e)
 {
-    static struct event_view views[32];
+    static struct event_view view;
     uint64_t next = engine_events_next(e), at = h->question.persisted + 1;
     at = at > engine_events_first(e) ? at : engine_events_first(e);
     if (h->question.before != 0 && h->question.before < next) {
@@ -182,14 +188,12 @@ static bool gather(struct history *h, const struct engine *e)
         return false;
     }
     h->recent = arena_alloc(&h->arena, (next > at ? next - at : 1) * sizeof h->recent[0]);
-    for (size_t got = 1; at < next && got > 0; at += got) {
-        got = engine_read_events(e, at, views, ARRAY_COUNT(views));
-        for (size_t i = 0; i < got && views[i].sequence < next; i++) {
-            struct recent *r = &h->recent[h->count];
-            *r = (struct recent){.sequence = views[i].sequence};
-            r->message = h->kind->read_event(h, &views[i], &r->changes);
-            h->count += r->message != NULL;
-        }
+    for (at = skip_others(h, e, at, next); at < next; at = skip_others(h, e, at + 1, next)) {
+        CHECK(engine_read_events(e, at, &view, 1) == 1);
+        struct recent *r = &h->recent[h->count];
+        *r = (struct recent){.sequence = at};
+        r->message = h->kind->read_event(h, &view, &r->changes);
+        h->count += r->message != NULL;
     }
     return true;
 }
@@ -298,7 +302,7 @@ static const struct kind kinds[] = {
      NULL},
 };
 
-/* Of a list of changes; ListSaleChanges has the same fields. Returns NULL, or what is wrong. */
+/* Of a list of changes; ListSaleChanges begins with the same fields. Returns NULL, or what is wrong. */
 static const char *read_page(struct archive_history *q, const Holdfast__ListStockChanges *list)
 {
     q->limit = list->limit != 0 ? list->limit : LIMIT_DEFAULT;
@@ -358,6 +362,8 @@ static void take(struct order_read *r, const struct kind *kind, const Holdfast__
         h->question.order = request->get_order_money->order;
     } else if (kind->archive != HISTORY_SINKS) {
         wrong = read_page(&h->question, request->list_stock_changes);
+        h->question.held_back =
+            kind->archive == HISTORY_STOCK && request->list_stock_changes->held_back;
     }
     if (wrong != NULL) {
         order_read_refuse(r, HOLDFAST__STATUS__STATUS_MALFORMED, wrong);

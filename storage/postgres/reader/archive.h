@@ -74,6 +74,7 @@ struct archive_history {
     uint32_t limit;           /* of a draw: its entries. Of changes: at most so many, */
     uint64_t before;          /* and only those before this event; 0: all */
     uint64_t persisted;       /* see archive_get_order */
+    bool held_back;           /* of a ledger: only the entries about the units of lost orders */
     bool is_table_optional;   /* without its table, the answer is ARCHIVE_ABSENT */
     struct audit_filter audit;
 };

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "proto/node.pb-c.h"
+#include "proto/record/held_back.h"
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/reader/archive_sql.h"
 
@@ -16,6 +17,9 @@ enum column { COLUMN_CLUSTER, COLUMN_PERSISTED, COLUMN_FOUND, COLUMN_PAID_WITH, 
 #define PAID_WITH_SQL                                                                              \
     "SELECT to_jsonb(o) ->> 'paid_with' FROM holdfast.orders o WHERE id = $order AND shard = "     \
     "$shard"
+
+/* The condition of the index stock_changes_held_back. */
+#define HELD_BACK_SQL "reason LIKE '%" HELD_BACK_AT "%' OR reason LIKE '" HELD_BACK_RELEASE "%'"
 
 /* $name stands for a value of the question: see archive_write_history_sql. */
 static const struct list {
@@ -29,6 +33,7 @@ static const struct list {
                        " missing, order_id AS order, log_index, changed_by AS by, reason,"
                        " (extract(epoch FROM changed_at) * 1000)::bigint AS time_ms"
                        " FROM holdfast.stock_changes WHERE sku = $of AND sequence < $before"
+                       " AND ($held = 0 OR " HELD_BACK_SQL ")"
                        " ORDER BY sequence DESC LIMIT $limit",
                        "sequence DESC", "1"},
     [HISTORY_SALE] = {&holdfast__sale_change__descriptor,
@@ -95,6 +100,7 @@ void archive_write_history_sql(const struct archive_history *h, struct text *sql
         {"shards", h->shards},
         {"before", h->before != 0 ? h->before : (uint64_t)INT64_MAX},
         {"limit", h->limit},
+        {"held", h->held_back},
         {"by", .text = str_from(h->audit.by)},
         {"action", .text = str_from(h->audit.action)},
         {"about", .text = str_from(h->audit.about)},

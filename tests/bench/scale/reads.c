@@ -123,6 +123,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(find_fresh_orders, engine_find_fresh_orders(e, &a->filter, engine_events_acked(e, 0), out.ids, PAGE, &counted, &cursor)) \
     VALUE(get_event_stamp, engine_get_event_stamp(e, engine_events_first(e), &out.stamp)) \
     VALUE(compare_event, engine_compare_event(e, (struct event_stamp){.sequence = engine_events_first(e)})) \
+    VALUE(find_stock_change, engine_find_stock_change(e, a->id, engine_events_first(e), engine_events_first(e) + PAGE)) \
     VALUE(read_events, engine_read_events(e, engine_events_first(e), out.events, PAGE)) \
     VALUE(read_audit_log, engine_read_audit_log(e, 0, out.audits, PAGE)) \
     VALUE(read_audit_log_after, engine_read_audit_log_after(e, 0, out.audits, PAGE)) \

@@ -33,6 +33,7 @@ static void ask_page(struct question *q, const char *cursor)
     body.sku = q->sku->id;
     body.cursor = ctl_lend(cursor);
     body.limit = HELD_BACK_PAGE_ITEMS;
+    body.held_back = true;
     request.body_case = HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES;
     request.list_stock_changes = &body;
     request.consistency = HOLDFAST__CONSISTENCY__CONSISTENCY_STRONG;

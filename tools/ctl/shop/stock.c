@@ -26,6 +26,7 @@ static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held
         .quiet = true};
     body.sku = ctl_lend(id);
     body.limit = HELD_BACK_PAGE_ITEMS;
+    body.held_back = true;
     while (more && ctl_next_page(ctl, &pages)) {
         more = held_back_add_page(held, pages.page);
     }
