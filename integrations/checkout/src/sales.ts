@@ -49,12 +49,9 @@ export class Sales {
         return this.kinds.get(id)?.isCatalogue ?? false
     }
 
-    async withoutCarts(orders: Schemas["Order"][]): Promise<Schemas["Order"][]> {
-        const kept = []
-        for (const order of orders) {
-            if (!await this.isCatalogue(order.sale_id)) kept.push(order)
-        }
-        return kept
+    /** Whether a catalogue is among the sales that have been listed or read. */
+    get hasCatalogue(): boolean {
+        return [...this.kinds.values()].some(kind => kind.isCatalogue)
     }
 
     private rememberKind(sale: Schemas["Sale"] | undefined): void {

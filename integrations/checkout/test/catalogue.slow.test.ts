@@ -52,3 +52,11 @@ test("staff can neither find, ship nor book a cart", async () => {
     const accounting = await StaffMember.signIn(shop, TEAM.accounting)
     assert.deepEqual((await accounting.download("/staff/accounting.csv")).map(row => row.order_id), [purchase.order])
 })
+
+test("the accounting file is read drop by drop, and so never goes through the carts", async () => {
+    const ofNextDrop = await shop.buy(await shop.createSale({ title: "Walker" }))
+    const ofFirstDrop = await shop.buy(drop)
+    const accounting = await StaffMember.signIn(shop, TEAM.accounting)
+    assert.deepEqual((await accounting.download("/staff/accounting.csv")).map(row => row.order_id),
+        [purchase.order, ofFirstDrop.order, ofNextDrop.order])
+})

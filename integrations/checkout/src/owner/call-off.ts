@@ -58,7 +58,7 @@ export async function callOffSale(service: Service, { key: sale, db }: Job): Pro
     }
     const { rows } = await db.query<{ id: string }>(LEFT_TO_SUPPORT, [sale])
     const leftToSupport = new Set<string | null>(rows.map(row => row.id))
-    for await (const records of listRecords(service, { ...found, page: {} }, ["pending_payment", "paid"])) {
+    for await (const records of listRecords(service, found, ["pending_payment", "paid"])) {
         for (const { order, session_id } of records) {
             if (order.replaced_by || leftToSupport.has(session_id)) continue
             await requestUndo(service, db, sale, order.order_id)

@@ -110,16 +110,21 @@ export async function unacceptedPayments(service: Service, sale: Sale | undefine
 /** Without a sale, the file covers all sales. */
 export async function accountingFile(service: Service, sale: Sale | undefined): Promise<Buffer[]> {
     const decimals = new Map<string, number | undefined>()
-    for await (const { currency, currency_decimals } of service.sales.list()) {
+    const drops = []
+    for await (const { id, currency, currency_decimals } of service.sales.list()) {
+        drops.push({ id })
         decimals.set(currency, currency_decimals)
     }
     const { rejected, late } = await unacceptedPayments(service, sale)
     const file = new CsvFile(COLUMNS)
     file.prepend(rejected)
-    for await (const records of listRecords(service, sale, ["paid", "refunded", "refund_due"])) {
-        // A promotion code can leave nothing to pay, and its discount still belongs in the file. An exchange sells nothing.
-        file.prepend(records.reverse().filter(({ order, session_id }) => order.amount > 0 || session_id && !order.paid_with)
-            .map(record => orderRow(Object.assign(record, late.get(record.paid_with)), decimals.get(record.order.currency))))
+    // A list of all orders would also go through every cart of a catalogue.
+    for (const listed of !sale && service.sales.hasCatalogue ? drops.reverse() : [sale]) {
+        for await (const records of listRecords(service, listed, ["paid", "refunded", "refund_due"])) {
+            // A promotion code can leave nothing to pay, and its discount still belongs in the file. An exchange sells nothing.
+            file.prepend(records.reverse().filter(({ order, session_id }) => order.amount > 0 || session_id && !order.paid_with)
+                .map(record => orderRow(Object.assign(record, late.get(record.paid_with)), decimals.get(record.order.currency))))
+        }
     }
     return file.chunks
 }

@@ -62,11 +62,10 @@ export async function recordsOf(db: Queryable, orders: Order[]): Promise<OrderRe
 }
 
 /** Newest first, and a page at a time, so that memory does not grow with the sale. */
-export async function* listRecords(service: Service, sale: Sale | undefined, status: Order["status"][]):
+export async function* listRecords(service: Service, sale: Pick<Sale, "id"> | undefined, status: Order["status"][]):
     AsyncGenerator<OrderRecord[]> {
     // With a status in the query, holdfast would read 20,000 orders for each page.
-    const wanted = async (orders: Order[]) =>
-        recordsOf(service.db, await service.sales.withoutCarts(orders.filter(order => status.includes(order.status))))
+    const wanted = (orders: Order[]) => recordsOf(service.db, orders.filter(order => status.includes(order.status)))
     const read = (cursor?: string) =>
         service.holdfast.call("listOrders", { query: { sale_id: sale?.id, consistency: "strong", limit: 500, cursor } })
     let page = await read()
