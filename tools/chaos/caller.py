@@ -109,7 +109,7 @@ def witness_sku(call, order_skus, body):
     return order_skus.get(call.get("order"))
 
 
-def payment_body(body):
+def payment_body(body, is_nothing):
     """What became of a payment, as other commands tell it. It is told with 200 in any case, so that platforms stop
     repeating the event; to the history a payment that paid no order is a refusal."""
     outcome, reason = body.get("outcome"), body.get("reason")
@@ -120,6 +120,8 @@ def payment_body(body):
         return {"code": reason, "amount": body["order_amount"]}
     if outcome == "rejected" or (outcome, reason) == ("ignored", "ORDER_NOT_PAYABLE"):
         return {"code": reason, "order_status": body["status"]}
+    if (outcome, reason) == ("ignored", "NO_PAYMENT") and is_nothing:
+        return {"code": "ORDER_NOT_PAYABLE", "order_status": body["status"]}
     if outcome == "unmatched":
         return {"code": reason, "subject": "order"}
     return body
@@ -257,7 +259,7 @@ class Caller:
             if status >= 500 or status == 408:
                 return Attempt(NOTHING, code, status)
             if call["op"] in EVENTS and status == 200:
-                body = payment_body(body)
+                body = payment_body(body, call.get("amount") == 0)
                 code = body.get("code", "OK")
             fields = fields_of(call, headers, body, self.order_skus)
         except (KeyError, ValueError, AttributeError, TypeError) as e:

@@ -15,13 +15,14 @@ def prepare(cluster: Any, client: Any, definition: dict[str, Any]) -> None:
 
 
 def draw_cart(chance: random.Random, skus: list[str], user: str) -> dict[str, Any]:
-    """Most carts are short, and half belong to one user. All have prices: the checkers expect an event and a stored answer
-    for each payment, and a refused confirmation of 0 leaves neither."""
+    """Most carts are short, and half belong to one user. A third have no prices."""
     count = chance.randint(1, chance.choice((1, 3, 3, 10, 10, 100)))
     chosen = chance.choices(skus, k=count)
-    return {
+    cart: dict[str, Any] = {
         "sale": SALE,
         "user": chance.choice((user, "guest")),
         "lines": [[sku, chance.randint(1, 2)] for sku in chosen],
-        "prices": {sku: chance.randint(1, 5000) for sku in chosen},
     }
+    if chance.random() < 2 / 3:
+        cart["prices"] = {sku: chance.randint(1, 5000) for sku in chosen}
+    return cart

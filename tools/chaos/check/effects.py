@@ -8,6 +8,8 @@ One key with one content has one effect. Whoever asked first, or again, gets its
 Events that report a payment's progress or a dispute have no key. Each attempt, of the client or of the gateway, is a command,
 and only the first changes something. The answer can be that of a later one, so first_attempts() finds it in the outbox.
 
+A refused payment of 0 is not stored, so each such call is an effect under a key of its own.
+
 Pure. Contradictions between answers under one key are told to wrong(text).
 """
 import copy
@@ -105,6 +107,13 @@ def gather(past, wrong):
             echoes.append(Echo(call, text, True))
             continue
         replayed = call.said("replayed")
+        if call.op == "pay" and call.get("amount") == 0 and call.code != "OK" and not replayed:
+            effect = Effect(call, text)
+            effect.key = f"{call.key} (call {call.id})"
+            effects[effect.key, text] = effect
+            if call.said("doubtful") and call.said("order_status") == "expired":
+                doubtful.append(call)  # A delayed attempt can still find the units.
+            continue
         if replayed:
             echoes.append(Echo(call, text, False))
             if call.said("reply_index", 0) < call.index:  # equal: both attempts waited for one batch

@@ -300,6 +300,8 @@ class Model:
             changes = self._moved(order.items, -1, 0, 1) + self._counted(order, 1) + \
                 self._status(number, order, PAID, index)
             return self._answer("OK", changes, first, state=PAID)
+        if sale.is_catalogue and order.amount == 0:
+            return self._answer("ORDER_NOT_PAYABLE", sku=first, order_status=EXPIRED)
         return self._answer("OK", self._status(number, order, REFUND_DUE, index), first, state=REFUND_DUE)
 
     def _refund(self, call, index, earliest, latest, said):

@@ -182,7 +182,7 @@ def _right(e, last, result):
 def _expected(e):
     """(type, aggregate) of each event that this command must have made."""
     order = e.fields.get("order")
-    if e.op == "pay" and e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH"):
+    if e.op == "pay" and e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH") and e.fields["amount"] > 0:
         return [("payment.rejected", order)]
     if not e.ok:
         return []

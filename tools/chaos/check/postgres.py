@@ -107,7 +107,7 @@ def _payments(case, tables, result):
             continue
         if e.ok:
             wanted[e.key] = (e.said["state"], e)
-        elif e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH"):
+        elif e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH") and e.fields["amount"] > 0:
             wanted[e.key] = ("rejected", e)
     for row in tables["payments"]:
         result.looked_at += 1
