@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A shop with 100,000 SKUs sells ten times orders-max in carts, on three nodes with PostgreSQL and a short retention. Meanwhile
-an ERP counts, a drop with a waiting line shares a SKU, and the leader is killed.
+an ERP counts, a drop with a waiting line shares a SKU, and the leader is killed. The memory of the processes stays flat.
 
 Usage: catalogue_year.py BUILD
 """
@@ -8,6 +8,7 @@ import collections
 import concurrent.futures
 import itertools
 import pathlib
+import re
 import time
 
 import harness
@@ -24,7 +25,9 @@ THREADS = 8
 FANS = 20
 # No table has room for much more than a tenth of the run. The retention must outlast the retries after the leader's death.
 OPTIONS = ("--shards", "4", "--orders-max", str(ORDERS_MAX), "--users-max", "1000", "--eligibilities-max", "1000",
-           "--idempotency-retention", "12s")
+           "--idempotency-retention", "12s", "--checkpoint-interval", "5s", "--trailing-entries", "1024")
+# A node grows by about 5 MiB, because the run is too short to go once round its ring of events.
+GROWTH_MAX_MIB = 16
 
 
 def sell(shop):
@@ -66,6 +69,18 @@ def check_stock(cluster, sold):
         assert sku["available"] >= 0, sku
 
 
+def memory_mib(process):
+    status = pathlib.Path(f"/proc/{process.pid}/status").read_text(encoding="utf-8")
+    return int(re.findall(r"RssAnon:\s+(\d+) kB", status)[0]) / 1024
+
+
+def check_memory(*periods):
+    """Compares the lowest figures of two periods, because checkpoints and bursts take memory for a moment."""
+    early, late = ([min(of_process) for of_process in zip(*period)] for period in periods)
+    print("MiB of the nodes and the gateway:", ", ".join(f"{a:.1f} to {b:.1f}" for a, b in zip(early, late)))
+    assert max(b - a for a, b in zip(early, late)) < GROWTH_MAX_MIB
+
+
 def test_year():
     with cluster_with_postgres(harness.build(), *OPTIONS, nodes=3) as (cluster, server, url):
         open_shop(cluster)
@@ -80,6 +95,11 @@ def test_year():
         def wait_for_carts(count):
             cluster.wait(f"{count} carts", lambda: sum(s.placed for s in shops) >= count or any(w.done() for w in work), 300)
 
+        def sample_memory(begin, end):
+            for count in range(begin, end, ORDERS_MAX // 10):
+                wait_for_carts(count)
+                yield [memory_mib(process) for process in (*(node.process for node in cluster.nodes), stage.gateway)]
+
         with concurrent.futures.ThreadPoolExecutor(THREADS + 1) as pool:
             work = [pool.submit(sell, shop) for shop in shops]
             counting = pool.submit(count_while, stage, lambda: not all(w.done() for w in work))
@@ -88,14 +108,16 @@ def test_year():
             wait_for_carts(2.3 * ORDERS_MAX)
             leader = cluster.leader()
             leader.kill()
-            wait_for_carts(4 * ORDERS_MAX)
+            wait_for_carts(3.3 * ORDERS_MAX)
             leader.start()
             refund = post(stage, f"/v1/orders/{old['order_id']}/refund",
                           {"lines": [{"sku": SKUS[-1], "quantity": 1}], "restock": True}, "return")
             assert refund.status == 200, refund.body
             first.sold[SKUS[-1]] -= 1
+            early = list(sample_memory(5 * ORDERS_MAX, 6 * ORDERS_MAX))
             wait_for_carts(7 * ORDERS_MAX)
             cluster.ctl("user", "erase", "old-customer", "--postgres-url", url, "--yes", timeout=300)
+            late = list(sample_memory(9 * ORDERS_MAX, 10 * ORDERS_MAX))
             for future in (*work, counting):
                 future.result()
 
@@ -104,6 +126,7 @@ def test_year():
         assert server.sql("SELECT count(*), count(*) FILTER (WHERE user_id = 'old-customer') FROM holdfast.orders"
                           " WHERE sale_id = 'shop'", url) == f"{10 * ORDERS_MAX + 2}|0"
         cluster.ctl("audit", "--postgres-url", url, timeout=300)
+        check_memory(early, late)
 
 
 if __name__ == "__main__":
