@@ -191,6 +191,11 @@ void exchange_compare_prices(const struct engine *e, struct exchange *x)
     if (x->paid && rule_in_force(e, RULE_ONLY_HELD_MONEY_BUYS)) {
         count_money(e, x, given, taken, costs_the_same);
     }
+    /* Prices that a waiver has lowered were rounded down, and the remainder was not refunded. */
+    if (x->repeats_cart) {
+        x->even = x->even || x->command->order_exchange.waive_difference;
+        x->profit = 0;
+    }
 }
 
 enum result exchange_check_price(const struct engine *e, const struct exchange *x, struct reply *r)

@@ -7,6 +7,7 @@
 struct exchange {
     const struct command *command;
     bool by_buyer, paid, handed_over;
+    bool repeats_cart;   /* a restore repeats the exchange of a cart, at the prices that resulted */
     uint32_t old, money; /* slots: the order that is exchanged, and the one that has the payment */
     uint64_t user_hash;  /* of a hand-over */
     int64_t held_price;  /* of the units that the old order holds */

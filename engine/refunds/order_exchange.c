@@ -106,9 +106,10 @@ static enum result find_orders(struct engine *e, struct exchange *x, struct repl
 
 /* A SKU that the order holds keeps its price and needs no offer, unless more of it is wanted. If the sale has changed its
  * currency since, it offers nothing for this order. */
-static enum result add_line(struct engine *e, struct order_request *q, uint32_t sku,
+static enum result add_line(struct engine *e, struct exchange *x, uint32_t sku,
                             const struct command_line *wanted, uint32_t mention, struct reply *r)
 {
+    struct order_request *q = &x->q;
     uint32_t quantity = wanted->quantity;
     bool is_cart = sale_is_catalogue(e, q->sale);
     const struct order_line *held = sku != 0 ? order_request_held(q, sku) : NULL;
@@ -123,7 +124,7 @@ static enum result add_line(struct engine *e, struct order_request *q, uint32_t 
     if (is_cart && cart_find_price(q, wanted, sku, mention, &price, r) != RESULT_OK) {
         return RESULT_INVALID;
     }
-    if (is_cart && held != NULL && price != held_price) {
+    if (is_cart && held != NULL && price != held_price && !x->repeats_cart) {
         return refuse_invalid(r, INVALID_PRICE_IS_FIXED, mention);
     }
     uint32_t at = q->count++;
@@ -139,19 +140,19 @@ static enum result add_line(struct engine *e, struct order_request *q, uint32_t 
 static enum result add_lines(struct engine *e, struct exchange *x, struct reply *r)
 {
     const struct command *c = x->command;
-    struct order_request *q = &x->q;
+    const struct order_request *q = &x->q;
     struct line_sums wanted;
     enum result refusal = RESULT_OK;
     lines_sum(c->order_exchange.lines, c->order_exchange.lines_count, &wanted);
     for (uint32_t i = 0; refusal == RESULT_OK && i < wanted.count; i++) {
         struct str id = wanted.line[i].sku;
-        refusal = add_line(e, q, sku_find(e, id, hash_str(&e->secret, id)), &wanted.line[i],
+        refusal = add_line(e, x, sku_find(e, id, hash_str(&e->secret, id)), &wanted.line[i],
                            wanted.mention[i], r);
     }
     for (uint32_t i = 0; wanted.count == 0 && i < q->held_count; i++) {
         if (q->held[i].quantity > 0) {
             const struct command_line same = {.quantity = q->held[i].quantity};
-            CHECK(add_line(e, q, q->held[i].sku, &same, 0, r) == RESULT_OK);
+            CHECK(add_line(e, x, q->held[i].sku, &same, 0, r) == RESULT_OK);
         }
     }
     return refusal;
@@ -192,6 +193,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     order_request_begin_instead(e, x->old, q);
     q->rest_of = x->old;
     q->keeps_deadline = true;
+    x->repeats_cart = sale_is_catalogue(e, q->sale) && gate_is_repeated(e, x->command->key);
     if (q->held_units == 0) {
         return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
     }

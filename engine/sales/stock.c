@@ -153,6 +153,17 @@ void stock_receive(struct engine *e, uint32_t sku, int64_t units)
     move(e, sku, units, 0, 0);
 }
 
+void stock_oversell(struct engine *e, uint32_t sku, int64_t units)
+{
+    struct sku *s = sku_edit(e, sku);
+    int64_t oversold = units - stock_available(e, sku);
+    if (oversold > s->oversell_allowance) { /* the offer that allowed it may be lost too */
+        s->oversell_allowance = (uint32_t)oversold;
+    }
+    s->received -= units;
+    move(e, sku, -units, 0, 0);
+}
+
 /* Sets what the command names; returns whether that changes something. */
 static bool define(struct engine *e, uint32_t slot, const struct command *c)
 {

@@ -14,6 +14,7 @@
 #include "engine/sales/stock_change.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/gate.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 #include "proto/record/shard.h"
@@ -81,6 +82,32 @@ static enum result change(struct engine *e, uint32_t slot, const struct stock_en
     return RESULT_OK;
 }
 
+/* A restore holds back all units of lost orders, even if they were pre-orders. */
+static bool may_oversell(const struct engine *e, const struct command *c, uint32_t slot,
+                         int64_t units)
+{
+    return rule_in_force(e, RULE_RESTORE_KEEPS_PREORDERS) && gate_is_repeated(e, c->key) &&
+           units - stock_available(e, slot) <= UINT32_MAX;
+}
+
+/* Takes the entry's units out of the stock. Those beyond `present` are oversold. */
+static enum result take(struct engine *e, uint32_t slot, const struct stock_entry *entry,
+                        int64_t present)
+{
+    if (!event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    int64_t oversold = -entry->change - (present > 0 ? present : 0);
+    stock_receive(e, slot, entry->change + (oversold > 0 ? oversold : 0));
+    if (oversold > 0) {
+        stock_oversell(e, slot, oversold);
+    }
+    stock_add_entry(e, slot, entry);
+    return RESULT_OK;
+}
+
 /* Finds a SKU that has stock of its own. */
 static enum result find(struct engine *e, struct str sku, uint32_t *slot, struct reply *r)
 {
@@ -106,12 +133,14 @@ enum result stock_adjust(struct engine *e, const struct command *c, struct reply
     if (refusal != RESULT_OK) {
         return refusal;
     }
-    return change(e, slot,
-                  &(struct stock_entry){.kind = STOCK_ADJUSTMENT,
-                                        .change = c->stock_adjust.delta,
-                                        .by = stock_changed_by(c, c->stock_adjust.by),
-                                        .reason = c->stock_adjust.reason},
-                  r);
+    const struct stock_entry entry = {.kind = STOCK_ADJUSTMENT,
+                                      .change = c->stock_adjust.delta,
+                                      .by = stock_changed_by(c, c->stock_adjust.by),
+                                      .reason = c->stock_adjust.reason};
+    if (entry.change < 0 && may_oversell(e, c, slot, -entry.change)) {
+        return take(e, slot, &entry, sku_at(e, slot)->available);
+    }
+    return change(e, slot, &entry, r);
 }
 
 /* On the shelf lies what is available, what is reserved, and what is sold and not shipped yet. The
@@ -151,20 +180,17 @@ enum result stock_write_off(struct engine *e, const struct command *c, struct re
         return refusal;
     }
     int64_t units = c->stock_write_off.units;
-    if (units > sku_at(e, slot)->received) { /* there were never so many */
-        return refuse_units(e, STOCK_WRITE_OFF, sku_at(e, slot)->received, r);
+    int64_t received = sku_at(e, slot)->received;
+    if (units > received && !may_oversell(e, c, slot, units)) { /* there were never so many */
+        return refuse_units(e, STOCK_WRITE_OFF, received, r);
     }
-    if (!event_room_for(e, 1)) {
-        return RESULT_BACKLOG_FULL;
+    const struct stock_entry entry = {.kind = STOCK_WRITE_OFF,
+                                      .change = -units,
+                                      .by = stock_changed_by(c, c->stock_write_off.by),
+                                      .reason = c->stock_write_off.reason};
+    enum result result = take(e, slot, &entry, received);
+    if (result == RESULT_OK) {
+        r->amount = sku_more_at(e, slot)->missing;
     }
-
-    /* Must succeed from here. */
-    stock_receive(e, slot, -units);
-    stock_add_entry(e, slot,
-                    &(struct stock_entry){.kind = STOCK_WRITE_OFF,
-                                          .change = -units,
-                                          .by = stock_changed_by(c, c->stock_write_off.by),
-                                          .reason = c->stock_write_off.reason});
-    r->amount = sku_more_at(e, slot)->missing;
-    return RESULT_OK;
+    return result;
 }

@@ -448,7 +448,7 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("sku", "adjust", "--", ODD, "50")
         self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
-        paid = [cart("--line=A", "--price=A=500", "--line=B", "--price=B=1000") for _ in range(5)]
+        paid = [cart("--line=A", "--price=A=500", "--line=B", "--price=B=1000") for _ in range(6)]
         for order in paid:
             self.cluster.ctl("order", "pay", order)
         long = cart(*(f"--line={sku}=2" for sku in skus))
@@ -460,7 +460,8 @@ class Losses(unittest.TestCase):
         # Beside an order line that stays, a waiver lowers the other prices and rounds them.
         self.exchange(paid[2], "--line=A", "--line=C=3", "--price=C=900", f"--line={ODD}=4", f"--price={ODD}=77",
                       "--waive-difference")
-        self.exchange(paid[3], "--line=A", "--line=B=2", "--line=C", "--price=C=1000", "--waive-difference")
+        self.exchange(paid[3], "--line=A", "--line=B=2", "--line=C", "--price=C=120", "--waive-difference")
+        self.exchange(paid[5], "--line=A", "--line=B=2", "--line=C", "--price=C=1000", "--waive-difference")
         self.cluster.ctl("order", "refund", paid[4], "--line=B")
         self.exchange(paid[4], "--line=B", "--price=B=400")
         lost = cart("--line=C=2", "--price=C=1290")
@@ -489,6 +490,85 @@ class Losses(unittest.TestCase):
         self.repeat(losses)
         self.resume()
         self.assertEqual(self.sellable(), 3)
+
+    def open_catalogue(self):
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
+
+    def test_carts_leave_a_delivery_to_lost_preorders(self):
+        self.cluster.stage.put_sku("A", 1)
+        self.open_catalogue()
+        self.save()
+        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 5}])
+        for user in "abcd":
+            self.pay(self.order(user))
+        stock, losses = self.lose()
+        self.repeat(losses)
+        rows = self.resume()
+        restored = self.stock()
+        self.wait_persisted()
+        self.cluster.ctl("audit", *self.postgres)
+        self.cluster.ctl("sku", "adjust", "A", "+10")
+        self.assertEqual(self.sellable("shop"), 7)
+        self.assertEqual((self.sellable("S"), restored), (5, stock))
+        self.assertEqual([row["details"] for row in rows if row["kind"] == "stock"], [{"units": 4, "oversold": 3}])
+
+    def test_a_shortfall_pauses_a_lost_catalogue(self):
+        self.cluster.stage.put_sku("A", 1)
+        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 5}])
+        self.save()
+        self.open_catalogue()
+        self.order("a")
+        self.order("b")
+        _, losses = self.lose()
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.repeat(losses)
+        self.resume()
+        self.assertEqual((self.cluster.stage.place("shop", "c", "c").code, self.available()), ("SALE_PAUSED", 0))
+
+    def test_the_cost_of_lost_carts_is_not_multiplied_by_the_history(self):
+        def post(path, body):
+            return self.cluster.stage.expect(200 if "counts" in body else 201, "POST", path, body, who="admin", listener="admin",
+                                             key=f"request-{time.time_ns()}").json
+
+        def rows_read(table):
+            """A session reports its statistics when it ends."""
+            self.database.sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity"
+                              " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()")
+            return int(self.database.sql("SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_user_tables"
+                                         f" WHERE relname LIKE '{table}%'"))
+
+        skus = [f"sku-{i}" for i in range(300)]
+        stock = pathlib.Path(self.cluster.path("stock.csv"))
+        stock.write_text("sku,received\n" + "".join(f"{sku},9\n" for sku in skus))
+        self.cluster.stage.put_sku("A", 100)
+        self.open_catalogue()
+        carts = [self.order(f"user-{i}", "shop") for i in range(100)]
+        self.cluster.ctl("sku", "import", stock)
+        self.save()
+        for i, cart in enumerate(carts):
+            post(f"/v1/orders/{cart}/replace", {"lines": [{"sku": sku, "quantity": 1} for sku in skus[i::100]]})
+        self.wait_persisted()
+        self.restore()
+        events, before = int(self.database.sql("SELECT count(*) FROM holdfast.outbox")), rows_read("outbox")
+        self.adopt()
+        self.wait_persisted()
+        with self.subTest("the outbox is not searched for each cart"):
+            self.assertLess(rows_read("outbox") - before, 10 * events)
+        self.resume()
+        with self.subTest("the SKUs share log entries"):
+            self.assertLess(int(self.database.sql("SELECT count(DISTINCT log_index) FROM holdfast.stock_changes"
+                                                  " WHERE kind = 'write_off'")), len(skus))
+        self.database.sql("""INSERT INTO holdfast.stock_changes
+            SELECT 'sku-0', -day, 0, 'count', 0, 9, 9, 0, 0, 0, NULL, 0, now() FROM generate_series(1, 400) day;
+            ANALYZE holdfast.stock_changes""")
+        before = rows_read("stock_changes")
+        counts = {"counts": [{"key": "count", "sku": "sku-0", "counted": 9}]}
+        self.cluster.wait("the count", lambda: post("/v1/stock/counts", counts)["results"][0]["status"] == 201)
+        with self.subTest("a count does not read the earlier counts"):
+            self.assertLess(rows_read("stock_changes") - before, 400)
+        self.assertEqual({sku["id"]: sku["available"] for sku in self.cluster.ctl_json("sku", "list", "--all")},
+                         {"A": 100, **dict.fromkeys(skus, 8)})
 
     def test_lost_kits_hold_back_their_parts(self):
         self.sale({"cup": 10, "saucer": 10}, [("set", "cup", "saucer=2")])

@@ -211,10 +211,6 @@ void losses_count_refunded(const struct losses *l, json_t *counts, const json_t 
  * in an exchange without restocking. given: the event order.exchanged; placed: order.exchange_placed. */
 void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t *given,
                             const json_t *placed, int64_t factor);
-/* The price of the units in an event's order lines. member: "quantity" or "refunded_now". */
-int64_t losses_price_of(const json_t *event, const char *member);
-/* Appends a --price for each SKU that an exchange added to a cart. refunded: it refunded a difference. */
-void losses_write_prices(struct text *t, const json_t *given, const json_t *placed, bool refunded);
 /* The order line of a SKU in an event, or NULL. */
 const json_t *losses_find_line(const json_t *event, const char *sku);
 /* Gives the row the command that repeats an audit entry sku.put with parts. Otherwise returns false, and the row says why. */

@@ -67,7 +67,8 @@ static bool offers_short_sku(const struct losses *l, const struct sale_loss *s)
     json_t *units;
     json_object_foreach(l->short_skus, sku, units)
     {
-        if (json_object_get(s->offers, sku) != NULL || find_offer(s->present, sku) != NULL) {
+        if (json_is_true(json_object_get(s->fields, "catalogue")) ||
+            json_object_get(s->offers, sku) != NULL || find_offer(s->present, sku) != NULL) {
             return true;
         }
     }

@@ -216,14 +216,18 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
         const json_t *line = json_array_get(lines, i);
         text_appendf(&options, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
                      losses_number(line, "quantity"));
-    }
-    if (x->is_cart) {
-        losses_write_prices(&options, x->given, x->placed, x->has_refund);
+        if (x->is_cart) {
+            text_appendf(&options, " --price=%s=%" PRId64, shell_word(losses_text(line, "sku")),
+                         losses_number(line, "unit_price"));
+        }
     }
     if (strcmp(user, losses_text(x->given, "user")) != 0) {
         text_appendf(&options, " --user=%s", shell_word(user));
     }
-    text_appendf(&options, " --waive-difference --no-restock --idempotency-key %s",
+    if (!x->is_cart || !x->has_refund) {
+        text_appendf(&options, " --waive-difference");
+    }
+    text_appendf(&options, " --no-restock --idempotency-key %s",
                  losses_key(l, "exchange", x->new_id));
     json_t *step = losses_add_step(row, "steps", "order exchange %s%s", x->old_id, options.data);
     json_object_set_new(step, "creates_order", json_string(x->new_id));
@@ -360,6 +364,17 @@ static bool list_half_exchange(struct losses *l, const json_t *given)
     return true;
 }
 
+static int64_t price_of(const json_t *event, const char *member)
+{
+    const json_t *lines = json_object_get(event, "lines");
+    int64_t price = 0;
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        price += losses_number(line, member) * losses_number(line, "unit_price");
+    }
+    return price;
+}
+
 /* Whether the next event of a chain is a refund that the same command made: the difference after an exchange for cheaper
  * units, or the units after the money. The refund's reason alone cannot tell, because an erasure removes it. */
 static bool is_second_half(const struct losses *l, const json_t *event, const json_t *next)
@@ -376,7 +391,7 @@ static bool is_second_half(const struct losses *l, const json_t *event, const js
     const char *reason = losses_text(next, "reason");
     return !of_units && losses_is_type(event, "order.exchange_placed") &&
            (reason[0] == '\0' || strcmp(reason, "exchange") == 0) &&
-           losses_price_of(given, "refunded_now") > losses_price_of(event, "quantity");
+           price_of(given, "refunded_now") > price_of(event, "quantity");
 }
 
 static int by_sequence(const void *a, const void *b)

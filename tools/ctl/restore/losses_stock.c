@@ -5,15 +5,21 @@
  * because PostgreSQL may lack the last orders that took them. The units of lost orders also get a ledger entry of their own,
  * for later stock counts: proto/record/held_back.h.
  *
- * Failure modes: a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are then paused, and
- * their rows lower the oversell allowances (losses_changes.c). */
+ * A catalogue can lose orders for tens of thousands of SKUs, so each step sends the commands of many SKUs together.
+ *
+ * Failure modes: before data format 8, a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are
+ * then paused, and their rows lower the oversell allowances (losses_changes.c). */
 #include <inttypes.h>
+#include <stdlib.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "proto/command/reply.h"
+#include "proto/format_rules.h"
 #include "proto/record/held_back.h"
 #include "server/start/restore.h"
 #include "tools/ctl/core/shell.h"
+#include "tools/ctl/core/window.h"
 #include "tools/ctl/restore/losses.h"
 
 #define REASON   "held back after a restore"
@@ -22,46 +28,88 @@
 _Static_assert(HELD_BACK_INDEX_MIN <= RESTORE_INDEX_GAP && HELD_BACK_TERM_MIN <= RESTORE_TERMS,
                "stock counts recognize a restored cluster by these");
 
-/* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
- * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
-static enum ctl_exit submit_removal(struct losses *l, const char *sku, int64_t units,
-                                    const char *step, struct reply *reply)
+#define WINDOW_SKUS 256
+
+struct sku_loss {
+    const char *id;
+    int64_t sum, held;
+    Holdfast__Response *before; /* NULL: the cluster lacks the SKU */
+    struct command command;     /* of the current step; without a key, there is none */
+    char key[KEY_SIZE_MAX + 1], reason[REASON_SIZE_MAX + 1];
+    struct reply reply;
+};
+
+static struct command *begin_command(const struct losses *l, struct sku_loss *s, const char *step)
 {
-    struct command c = {.key = str_from(losses_key(l, step, sku))};
-    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
-        losses_number(l->returned, sku) == 0) {
-        c.kind = COMMAND_STOCK_WRITE_OFF;
-        c.stock_write_off.sku = str_from(sku);
-        c.stock_write_off.reason = STR_LITERAL(REASON);
-        c.stock_write_off.units = units;
-    } else {
-        c.kind = COMMAND_STOCK_ADJUST;
-        c.stock_adjust.sku = str_from(sku);
-        c.stock_adjust.reason = STR_LITERAL(REASON);
-        c.stock_adjust.delta = -units;
-    }
-    return losses_submit(l, &c, reply);
+    CHECK(str_copy(s->key, sizeof s->key, str_from(losses_key(l, step, s->id))));
+    s->command = (struct command){.scope = STR_LITERAL(CTL_SCOPE), .key = str_from(s->key)};
+    return &s->command;
 }
 
-/* Takes as many of the units as the SKU has. *left is the rest. */
-static enum ctl_exit take_off_sale(struct losses *l, const Holdfast__Sku *sku, int64_t units,
-                                   int64_t *left)
+/* Like losses_submit, for the command of each SKU. */
+static enum ctl_exit submit_together(struct losses *l, struct sku_loss *skus, size_t count)
 {
-    struct reply reply;
-    enum ctl_exit rv = submit_removal(l, sku->id, units, "hold", &reply);
-    *left = 0;
-    if (rv != CTL_OK || reply.result == RESULT_OK ||
-        reply.result == RESULT_IDEMPOTENCY_KEY_REUSED) { /* an earlier run has taken them */
-        return rv;
+    enum ctl_exit rv = ctl_find_author(l->ctl);
+    struct window_item *items = check_calloc(count, sizeof items[0]);
+    for (size_t i = 0; rv == CTL_OK && !l->dry && i < count; i++) {
+        if (skus[i].command.key.len > 0) {
+            command_set_by(&skus[i].command, str_from(l->ctl->author));
+            items[i].size =
+                command_encode(&skus[i].command, items[i].command, sizeof items[i].command);
+            l->ctl->has_changed = true;
+        }
     }
+    window_send(l->ctl, items, count);
+    for (size_t i = 0; rv == CTL_OK && i < count; i++) {
+        skus[i].reply = (struct reply){.result = RESULT_OK};
+        if (items[i].has_reply && !result_is_try_again((enum result)items[i].reply.result)) {
+            skus[i].reply = items[i].reply;
+        } else if (skus[i].command.key.len > 0) {
+            rv = losses_submit(l, &skus[i].command, &skus[i].reply);
+        }
+    }
+    free(items);
+    return rv;
+}
+
+/* The key counts as reused if an earlier run has done the step. */
+static bool is_done(const struct reply *reply)
+{
+    return reply->result == RESULT_OK || reply->result == RESULT_IDEMPOTENCY_KEY_REUSED;
+}
+
+/* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
+ * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
+static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t units,
+                            const char *step)
+{
+    struct command *c = begin_command(l, s, step);
+    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
+        losses_number(l->returned, s->id) == 0) {
+        c->kind = COMMAND_STOCK_WRITE_OFF;
+        c->stock_write_off.sku = str_from(s->id);
+        c->stock_write_off.reason = STR_LITERAL(REASON);
+        c->stock_write_off.units = units;
+    } else {
+        c->kind = COMMAND_STOCK_ADJUST;
+        c->stock_adjust.sku = str_from(s->id);
+        c->stock_adjust.reason = STR_LITERAL(REASON);
+        c->stock_adjust.delta = -units;
+    }
+}
+
+/* After a refused removal, takes as many units as the SKU has, and subtracts them from *left. */
+static enum ctl_exit take_part(struct losses *l, struct sku_loss *s, int64_t *left)
+{
     /* The refusal is stored under its key, so a second run gets the same number. */
-    int64_t most = l->format > 1 ? reply.amount : sku->available;
-    most = most < units ? most : units;
-    *left = units;
-    if (reply.result == RESULT_INSUFFICIENT_STOCK && most > 0) {
-        rv = submit_removal(l, sku->id, most, "hold-part", &reply);
-        *left = reply.result == RESULT_OK ? units - most : units;
+    int64_t most = l->format > 1 ? s->reply.amount : s->before->skus->items[0]->available;
+    most = most < *left ? most : *left;
+    if (s->reply.result != RESULT_INSUFFICIENT_STOCK || most <= 0) {
+        return CTL_OK;
     }
+    prepare_removal(l, s, most, "hold-part");
+    enum ctl_exit rv = losses_submit(l, &s->command, &s->reply);
+    *left -= s->reply.result == RESULT_OK ? most : 0;
     return rv;
 }
 
@@ -72,74 +120,102 @@ static enum ctl_exit find_sku(struct losses *l, const char *id, Holdfast__Respon
     return ctl_find(l->ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), response);
 }
 
-/* Records the units of lost orders in the ledger, with a count that changes nothing. A SKU that was lost too is created.
- * Refunded pre-orders can leave `received` below zero, which no count can state. */
-static enum ctl_exit record_held_back(struct losses *l, const char *id, int64_t units)
+/* Reads the SKU, and prepares the count that changes nothing and records the units of lost orders in the ledger. A SKU that was
+ * lost too is created. Refunded pre-orders can leave `received` below zero, which no count can state. */
+static enum ctl_exit prepare_record(struct losses *l, struct sku_loss *s)
 {
-    Holdfast__Response *response;
-    struct reply reply;
-    enum ctl_exit rv = find_sku(l, id, &response);
-    if (rv == CTL_OK && response == NULL) {
-        struct command put = {
-            .kind = COMMAND_SKU_PUT,
-            .key = str_from(losses_key(l, "put", id)),
-            .sku_put = {.sku = str_from(id), .title = STR_LITERAL(""), .expected_version = 0}};
-        rv = losses_submit(l, &put, &reply);
-        rv = rv == CTL_OK ? find_sku(l, id, &response) : rv;
-    }
-    if (rv != CTL_OK || response == NULL || response->skus->items[0]->received < 0) {
-        ctl_free(response);
+    enum ctl_exit rv = find_sku(l, s->id, &s->before);
+    if (rv != CTL_OK || s->held <= 0 || l->dry) {
         return rv;
     }
-    const Holdfast__Sku *sku = response->skus->items[0];
-    char reason[REASON_SIZE_MAX + 1];
-    held_back_write_reason(reason, units, clock_wall_ms());
-    struct command c = {.kind = COMMAND_STOCK_COUNT,
-                        .key = str_from(losses_key(l, "record", id)),
-                        .if_version =
-                            l->format >= 3 ? command_if_stock(sku->version, sku->received) : 0,
-                        .stock_count = {.sku = str_from(id),
-                                        .reason = str_from(reason),
-                                        .counted = sku->received,
-                                        .unshipped = -1}};
-    rv = losses_submit(l, &c, &reply);
-    if (rv == CTL_OK && reply.result != RESULT_OK &&
-        reply.result != RESULT_IDEMPOTENCY_KEY_REUSED) { /* an earlier run has recorded them */
-        ctl_refused(l->ctl, &reply, &c);
-        rv = CTL_REFUSED;
+    if (s->before == NULL) {
+        struct command put = {
+            .kind = COMMAND_SKU_PUT,
+            .key = str_from(losses_key(l, "put", s->id)),
+            .sku_put = {.sku = str_from(s->id), .title = STR_LITERAL(""), .expected_version = 0}};
+        rv = losses_submit(l, &put, &s->reply);
+        rv = rv == CTL_OK ? find_sku(l, s->id, &s->before) : rv;
     }
-    ctl_free(response);
+    if (rv != CTL_OK || s->before == NULL || s->before->skus->items[0]->received < 0) {
+        return rv;
+    }
+    const Holdfast__Sku *sku = s->before->skus->items[0];
+    held_back_write_reason(s->reason, s->held, clock_wall_ms());
+    struct command *c = begin_command(l, s, "record");
+    c->kind = COMMAND_STOCK_COUNT;
+    c->if_version = l->format >= 3 ? command_if_stock(sku->version, sku->received) : 0;
+    c->stock_count.sku = str_from(s->id);
+    c->stock_count.reason = str_from(s->reason);
+    c->stock_count.counted = sku->received;
+    c->stock_count.unshipped = -1;
+    return CTL_OK;
+}
+
+static enum ctl_exit record_held_back(struct losses *l, struct sku_loss *skus, size_t count)
+{
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && i < count; i++) {
+        rv = prepare_record(l, &skus[i]);
+    }
+    rv = rv == CTL_OK ? submit_together(l, skus, count) : rv;
+    for (size_t i = 0; rv == CTL_OK && i < count; i++) {
+        if (!is_done(&skus[i].reply)) {
+            ctl_refused(l->ctl, &skus[i].reply, &skus[i].command);
+            rv = CTL_REFUSED;
+        }
+    }
     return rv;
 }
 
-/* Marks the row if restored orders lack units after the write-off, as when two histories have sold the same ones. */
+static enum ctl_exit take_off_sale(struct losses *l, struct sku_loss *skus, size_t count)
+{
+    for (struct sku_loss *s = skus; s < skus + count; s++) {
+        s->command.key = STR_LITERAL("");
+        if (s->before != NULL && s->sum < 0) {
+            prepare_removal(l, s, -s->sum, "hold");
+        }
+    }
+    return submit_together(l, skus, count);
+}
+
+/* Marks the row if orders lack units after the write-off, as when two histories have sold the same ones. */
 static enum ctl_exit mark_missing_units(struct losses *l, const char *id, json_t *row)
 {
     Holdfast__Response *response;
     enum ctl_exit rv = find_sku(l, id, &response);
-    json_int_t missing = rv == CTL_OK && response != NULL ? response->skus->items[0]->missing : 0;
+    if (rv != CTL_OK || response == NULL) {
+        return rv;
+    }
+    const Holdfast__Sku *sku = response->skus->items[0];
+    json_int_t missing = sku->missing;
+    json_int_t oversold =
+        format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS) ? -sku->available : 0;
+    if (oversold > 0) {
+        losses_describe(row, "; it is oversold by %lld until the next delivery or release",
+                        oversold);
+        losses_add_details(row, "{s:I}", "oversold", oversold);
+    }
     if (missing > 0) {
         losses_describe(
             row, "; its orders now lack %lld, so add stock, or refund and release lost orders",
             missing);
         losses_add_details(row, "{s:I}", "missing", missing);
+    }
+    if (missing > 0 || oversold > 0) {
         losses_add_task(row, "cover_missing_units");
     }
     ctl_free(response);
     return rv;
 }
 
-static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
+static enum ctl_exit finish_sku(struct losses *l, struct sku_loss *s)
 {
-    Holdfast__Response *response = NULL;
-    int64_t held = l->format > 1 ? losses_number(l->held_back, id) : 0;
-    enum ctl_exit rv = held > 0 && !l->dry ? record_held_back(l, id, held) : CTL_OK;
-    rv = rv == CTL_OK ? find_sku(l, id, &response) : rv;
-    bool is_new = response == NULL && (held <= 0 || !l->dry);
-    int64_t left = sum < 0 ? -sum : 0;
-    if (rv == CTL_OK && response != NULL && sum < 0) {
-        rv = take_off_sale(l, response->skus->items[0], -sum, &left);
-    }
+    const char *id = s->id;
+    int64_t sum = s->sum;
+    bool is_new = s->before == NULL && (s->held <= 0 || !l->dry);
+    bool is_taken = s->before != NULL && is_done(&s->reply);
+    int64_t left = sum < 0 && !is_taken ? -sum : 0;
+    enum ctl_exit rv = left > 0 && s->before != NULL ? take_part(l, s, &left) : CTL_OK;
     if (rv == CTL_OK && sum < 0 && left < -sum) {
         json_t *row = losses_add(l, "stock", id, LOSS_HELD_BACK,
                                  "%" PRId64 " %s taken off sale for lost orders and stock changes",
@@ -152,7 +228,7 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
             losses_add(l, "stock", id, LOSS_MANUAL,
                        "%s%" PRId64 " delivered or restocked units are left after lost orders",
                        is_new ? "the SKU is new; " : "", sum > 0 ? sum : 0);
-        bool has_missing = response != NULL && response->skus->items[0]->missing > 0;
+        bool has_missing = s->before != NULL && s->before->skus->items[0]->missing > 0;
         losses_set_change(row, "stock.increase", "{s:I, s:b, s:b}", "units",
                           (json_int_t)(sum > 0 ? sum : 0), "created", is_new, "has_missing_units",
                           has_missing);
@@ -187,7 +263,31 @@ static enum ctl_exit settle_sku(struct losses *l, const char *id, int64_t sum)
         losses_add_step(row, "deferred_steps", "sku write-off --reason '" REASON "' -- %s %" PRId64,
                         shell_word(id), left);
     }
-    ctl_free(response);
+    return rv;
+}
+
+static enum ctl_exit settle_skus(struct losses *l)
+{
+    struct sku_loss *skus = check_calloc(WINDOW_SKUS, sizeof skus[0]);
+    enum ctl_exit rv = CTL_OK;
+    void *next = json_object_iter(l->units);
+    while (rv == CTL_OK && next != NULL) {
+        size_t count = 0;
+        for (; next != NULL && count < WINDOW_SKUS; next = json_object_iter_next(l->units, next)) {
+            const char *id = json_object_iter_key(next);
+            skus[count++] =
+                (struct sku_loss){.id = id,
+                                  .sum = losses_number(l->units, id),
+                                  .held = l->format > 1 ? losses_number(l->held_back, id) : 0};
+        }
+        rv = record_held_back(l, skus, count);
+        rv = rv == CTL_OK ? take_off_sale(l, skus, count) : rv;
+        for (size_t i = 0; i < count; i++) {
+            rv = rv == CTL_OK ? finish_sku(l, &skus[i]) : rv;
+            ctl_free(skus[i].before);
+        }
+    }
+    free(skus);
     return rv;
 }
 
@@ -265,11 +365,7 @@ enum ctl_exit losses_settle_stock(struct losses *l)
                           (json_int_t)losses_number(change, "change"), "by",
                           losses_text(change, "by"), "reason", ctl_text_or_null(reason));
     }
-    enum ctl_exit rv = CTL_OK;
-    json_object_foreach(l->units, sku, value)
-    {
-        rv = rv == CTL_OK ? settle_sku(l, sku, json_integer_value(value)) : rv;
-    }
+    enum ctl_exit rv = settle_skus(l);
     losses_add_short_parts(l);
     return rv == CTL_OK && json_object_size(l->short_skus) > 0 ? pause_short_sales(l) : rv;
 }

@@ -8,60 +8,29 @@
 #include "proto/command/command.h"
 #include "tools/ctl/cluster/sinks.h"
 #include "tools/ctl/core/ctl.h"
+#include "tools/ctl/core/window.h"
 #include "tools/ctl/import/user_file.h"
 
 /* Commands that are sent together. They are one frame, so a busy leader cannot change the order in which users reach a limit. */
 #define WINDOW CLIENT_FRAME_COMMANDS_MAX
 
-struct grant {
-    struct client_submit submit;
-    size_t *unanswered;
-    bool has_reply;
-    struct reply reply;
-    uint8_t command[256];
-};
-
 struct totals {
     size_t granted, existed, refused;
 };
 
-static void grant_cb(struct client_submit *submit, enum client_outcome outcome,
-                     const struct reply *reply)
-{
-    struct grant *g = container_of(submit, struct grant, submit);
-    g->has_reply = outcome == CLIENT_OK;
-    if (g->has_reply) {
-        g->reply = *reply;
-    }
-    --*g->unanswered;
-}
-
 static void send_window(struct ctl *ctl, struct command c, const struct user_line *users,
-                        struct grant *grants, size_t count)
+                        struct window_item *grants, size_t count)
 {
-    uv_loop_t *loop = client_sync_loop(ctl->session);
-    size_t unanswered = 0;
-    uv_update_time(loop);
     for (size_t i = 0; i < count; i++) {
-        struct grant *g = &grants[i];
         c.eligibility.user = str_from(users[i].id);
-        size_t size = command_encode(&c, g->command, sizeof g->command);
-        g->has_reply = false;
-        g->unanswered = &unanswered;
-        unanswered += client_submit(client_sync_client(ctl->session), &g->submit, g->command, size,
-                                    uv_now(loop) + ctl->timeout_ms, grant_cb) == CLIENT_OK;
+        grants[i].size = command_encode(&c, grants[i].command, sizeof grants[i].command);
     }
-    while (unanswered > 0) {
-        uv_run(loop, UV_RUN_ONCE);
-    }
-    for (size_t i = 0; i < count; i++) {
-        grants[i].unanswered = NULL;
-    }
+    window_send(ctl, grants, count);
 }
 
 /* Counts one reply. Without one, it sends the command again by the usual path, which explains a failure. */
 static enum ctl_exit count_grant(struct ctl *ctl, struct command c, const struct user_line *user,
-                                 struct grant *g, struct totals *totals)
+                                 struct window_item *g, struct totals *totals)
 {
     c.eligibility.user = str_from(user->id);
     if (!g->has_reply) {
@@ -89,7 +58,7 @@ static enum ctl_exit count_grant(struct ctl *ctl, struct command c, const struct
 
 static enum ctl_exit grant_all(struct ctl *ctl, const struct command *c, const struct user_file *f)
 {
-    struct grant *grants = check_calloc(WINDOW, sizeof *grants);
+    struct window_item *grants = check_calloc(WINDOW, sizeof *grants);
     struct totals totals = {0};
     /* The first goes alone, so that a wrong sale or credential is refused only once. */
     enum ctl_exit rv = count_grant(ctl, *c, &f->users[0], &grants[0], &totals);

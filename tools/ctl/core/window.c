@@ -1,0 +1,38 @@
+/* See window.h. */
+#include "tools/ctl/core/window.h"
+
+#include "base/check.h"
+
+static void window_send_cb(struct client_submit *submit, enum client_outcome outcome,
+                           const struct reply *reply)
+{
+    struct window_item *item = container_of(submit, struct window_item, submit);
+    item->has_reply = outcome == CLIENT_OK;
+    if (item->has_reply) {
+        item->reply = *reply;
+    }
+    --*item->unanswered;
+}
+
+void window_send(struct ctl *ctl, struct window_item *items, size_t count)
+{
+    uv_loop_t *loop = client_sync_loop(ctl->session);
+    size_t unanswered = 0;
+    uv_update_time(loop);
+    for (struct window_item *item = items; item < items + count; item++) {
+        item->has_reply = false;
+        item->unanswered = &unanswered;
+        if (item->size > 0 &&
+            client_submit(client_sync_client(ctl->session), &item->submit, item->command,
+                          item->size, uv_now(loop) + ctl->timeout_ms,
+                          window_send_cb) == CLIENT_OK) {
+            unanswered++;
+        }
+    }
+    while (unanswered > 0) {
+        uv_run(loop, UV_RUN_ONCE);
+    }
+    for (size_t i = 0; i < count; i++) {
+        items[i].unanswered = NULL;
+    }
+}
