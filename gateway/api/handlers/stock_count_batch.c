@@ -160,7 +160,7 @@ static void check_restored(struct exchange *x, const Holdfast__Response *r)
 static uint64_t read_precondition(struct json_fields *f)
 {
     int64_t received = 0, version = 0;
-    bool has_received = json_read_int(f, "received", false, 0, STOCK_MAX, &received);
+    bool has_received = json_read_int(f, "received", false, -STOCK_MAX, STOCK_MAX, &received);
     json_read_int(f, "version", has_received, 1, INT64_MAX, &version);
     return has_received ? command_if_stock((uint64_t)version, received) : (uint64_t)version;
 }

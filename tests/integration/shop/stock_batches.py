@@ -155,6 +155,17 @@ def test_invalid_bodies_change_nothing(stage):
     assert look_up(stage, "kept")[0]["received"] == 5
 
 
+def test_a_count_accepts_the_negative_total_of_its_lookup(stage):
+    put_sku(stage, "early", {})
+    stage.put_sale("early", ["early"], offers=[{"sku": "early", "unit_price": 250, "oversell_allowance": 1}])
+    order = stage.place("early", "ann", next(KEYS), "early").json["order_id"]
+    stage.pay(order, next(KEYS), 250)
+    CLUSTER.ctl("order", "refund", order)
+    (found,) = look_up(stage, "early", query="?consistency=strong")
+    assert found["received"] == -1, found
+    assert outcomes(count(stage, item("early", 4, received=-1, version=found["version"]))) == [(201, 5)]
+
+
 def test_largest_requests(stage):
     """Every text has its maximum length, and JSON escapes triple most of them."""
     skus = ["ä" * 30 + f"{n:04}" for n in range(1000)]
