@@ -2,6 +2,7 @@
 #ifndef ENGINE_STATE_H
 #define ENGINE_STATE_H
 
+#include "engine/state/event_records.h"
 #include "engine/state/records.h"
 #include "engine/state/stats.h"
 #include "engine/state/status.h"
