@@ -379,8 +379,8 @@ static void fetch_user(struct engine *e, struct intent *in)
     }
 }
 
-/* The sale, and the SKU of the first line. */
-static void find_names(struct engine *e, struct intent *in)
+/* The sale, and the SKU of the first line. *last_sale: the one that was found before, or 0; it is usually the same. */
+static void find_names(struct engine *e, struct intent *in, uint32_t *last_sale)
 {
     const struct command *c = &in->command;
     in->sale = in->sku = 0;
@@ -392,8 +392,11 @@ static void find_names(struct engine *e, struct intent *in)
         table_prefetch(&e->tables.table[TABLE_SKU], in->sku);
     }
     if (is_about_user(c->kind)) {
-        in->sale = sale_find(e, c->kind == COMMAND_ORDER_PLACE ? c->order_place.sale
-                                                               : c->eligibility.sale);
+        struct str id = c->kind == COMMAND_ORDER_PLACE ? c->order_place.sale : c->eligibility.sale;
+        if (!str_equal(sale_id(sale_at(e, *last_sale)), id)) {
+            *last_sale = sale_find(e, id);
+        }
+        in->sale = *last_sale;
     }
 }
 
@@ -584,8 +587,8 @@ void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t si
         for (uint32_t i = 0; i < count; i++) {
             fetch_user(e, &e->window[i]);
         }
-        for (uint32_t i = 0; i < count; i++) {
-            find_names(e, &e->window[i]);
+        for (uint32_t i = 0, last_sale = 0; i < count; i++) {
+            find_names(e, &e->window[i], &last_sale);
         }
         for (uint32_t i = 0, newcomers = 0; i < count; i++) {
             fetch_member_entry(e, &e->window[i], &newcomers);

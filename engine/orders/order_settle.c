@@ -42,7 +42,12 @@ void order_end(struct engine *e, uint32_t slot, enum order_status status)
     due_heap_remove(&e->pending, slot);
     e->root->orders_pending--;
     struct order_line lines[ORDER_LINES_MAX];
-    for (uint32_t i = 0, count = order_lines(e, o, lines); i < count; i++) {
+    uint32_t count = order_lines(e, o, lines);
+    for (uint32_t i = 1; i < count; i++) { /* The SKUs of a cart wait for memory together. */
+        prefetch_to_write(sku_at(e, lines[i].sku));
+        prefetch_to_read(&sku_at(e, lines[i].sku)->parts_count);
+    }
+    for (uint32_t i = 0; i < count; i++) {
         if (status == ORDER_PAID) {
             stock_commit(e, lines[i].sku, lines[i].quantity);
         } else {

@@ -43,11 +43,6 @@ static struct slab *slab_change(struct engine *e, enum table_id id)
     return id < ROOT_SLABS ? &e->root->slabs[id] : slab_edit(e, id);
 }
 
-bool slab_full(const struct engine *e, enum table_id id)
-{
-    return slab_live(e, id) == e->tables.table[id].records_allowed - 1;
-}
-
 uint32_t slab_take(struct engine *e, enum table_id id)
 {
     struct slab *s = slab_change(e, id);

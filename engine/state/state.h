@@ -177,7 +177,6 @@ uint32_t slab_take(struct engine *e, enum table_id id);
 void slab_give(struct engine *e, enum table_id id, uint32_t slot);
 /* The same for a record that is given back in another way: zeroes what side tables add to it. */
 void sides_clear(struct engine *e, enum table_id base, uint32_t slot);
-bool slab_full(const struct engine *e, enum table_id id);
 /* The table whose slot numbers a table has: its own, or its base's. */
 static inline enum table_id table_slots(enum table_id id)
 {
@@ -190,6 +189,10 @@ static inline const struct slab *slab_of(const struct engine *e, enum table_id i
 static inline uint32_t slab_live(const struct engine *e, enum table_id id)
 {
     return slab_of(e, id)->live;
+}
+static inline bool slab_full(const struct engine *e, enum table_id id)
+{
+    return slab_live(e, id) == e->tables.table[id].records_allowed - 1;
 }
 
 /* Texts of 1..128 bytes, in slabs by size class. The reference is stored in records; 0 is "". */
