@@ -39,8 +39,10 @@ endforeach
 test('catalogue_http', find_program('python3'), args: [files('catalogue_http.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 
-test('sale_lists', find_program('python3'), args: [files('sale_lists.py'), meson.project_build_root()],
-  suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+foreach name, suite : {'large_pages': 'cluster', 'small_pages_are_cheap': 'bench'}
+  test('sale_lists_' + name, find_program('python3'), args: [files('sale_lists.py'), meson.project_build_root(), 'test_' + name],
+    suite: suite, timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
+endforeach
 
 test('gateway_https', find_program('python3'), args: [files('gateway_https.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])

@@ -1,6 +1,6 @@
 """Lists of sales: the filter, and what callers without an API key can cost a node.
 
-Usage: sale_lists.py BUILD
+Usage: sale_lists.py BUILD [TEST]
 """
 import contextlib
 import socket
@@ -11,6 +11,7 @@ import harness
 from clients.metrics import metric
 from cluster import Cluster
 
+BUILD = harness.build()
 SALES, OFFERS = 100, 64
 RECORDS_PER_S, BURST_S = 25000, 2
 PAGE_S = SALES * (1 + OFFERS) / RECORDS_PER_S
@@ -66,8 +67,8 @@ def check_different_queries_take_turns(c):
     c.stage.expect(200, "GET", "/v1/sales", headers={"Prefer": "wait=20"})
 
 
-def check_small_pages_are_cheap(c):
-    """None of these queries can share a read."""
+def test_small_pages_are_cheap():
+    """None of these queries can share a read. The verdict depends on the machine's speed, so the stage bench runs it."""
     def all_are_served():
         with contextlib.ExitStack() as stack:
             wires = [stack.enter_context(c.stage.connect("public")) for _ in range(500)]
@@ -75,12 +76,12 @@ def check_small_pages_are_cheap(c):
                 wire.send(c.stage.request_bytes("GET", f"/v1/sales?limit={number + 1}", headers={"Prefer": "wait=2"}))
             return {wire.read().status for wire in wires} == {200}
 
-    c.wait("500 small pages without a refusal", all_are_served)
+    with Cluster(BUILD, nodes=1) as c:
+        c.wait("500 small pages without a refusal", all_are_served)
 
 
-def main(build):
-    with Cluster(build, nodes=1) as c:
-        check_small_pages_are_cheap(c)
+def test_large_pages():
+    with Cluster(BUILD, nodes=1) as c:
         skus = [f"k{number}" for number in range(OFFERS)]
         for sku in skus:
             c.stage.put_sku(sku, 0)
@@ -92,4 +93,4 @@ def main(build):
 
 
 if __name__ == "__main__":
-    main(harness.build())
+    harness.run_tests(globals())
