@@ -1,5 +1,5 @@
 -- Rows that earlier releases wrote, after schema.sql. One statement, outside a transaction: it may take a while, so it ends one for
--- each shard, and locks nothing but rows that do not change any more. What was done already is found done.
+-- each shard, and until its last step locks only rows that do not change any more. What was done already is found done.
 
 DO $$
 DECLARE
@@ -37,4 +37,8 @@ BEGIN
             COMMIT;
         END LOOP;
     END IF;
+    -- After a restore, counts and imports look for the units of lost orders. In schema.sql, this would read the whole ledger while
+    -- the orders are locked. Here only the ledger's writers wait.
+    CREATE INDEX IF NOT EXISTS stock_changes_held_back ON holdfast.stock_changes (sku, sequence)
+        WHERE reason LIKE '% held back for lost orders at %' OR reason LIKE 'lost order %';
 END $$;

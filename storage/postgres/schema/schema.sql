@@ -193,9 +193,6 @@ CREATE TABLE IF NOT EXISTS holdfast.stock_changes (
     reason     text,                 -- The reason given.
     PRIMARY KEY (sku, sequence)
 );
--- After a restore, counts and imports look for the units of lost orders.
-CREATE INDEX IF NOT EXISTS stock_changes_held_back ON holdfast.stock_changes (sku, sequence)
-    WHERE reason LIKE '% held back for lost orders at %' OR reason LIKE 'lost order %';
 
 -- The history of each sale. A change to several offers has one row per offer, all with the same `version`.
 CREATE TABLE IF NOT EXISTS holdfast.sale_changes (
