@@ -243,9 +243,17 @@ void make_draw(struct generator *g, struct command *c)
     c->sale_draw.by = some_by(g);
 }
 
+/* It matters only to a sealed draw, which chance would seldom name. */
 void make_draw_stored(struct generator *g, struct command *c)
 {
     c->draw_stored.sale = some_sale(g);
+    for (uint32_t i = 0; i < g->population.sales.count; i++) {
+        struct str id = str_from(g->population.sales.items[i]);
+        struct sale_view sale;
+        if (engine_get_sale(g->engine, id, &sale) && sale.draw_entries > 0) {
+            c->draw_stored.sale = id;
+        }
+    }
 }
 
 /* Long fields make a page fill several records. A hostile page has every field at its longest. */
