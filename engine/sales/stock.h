@@ -33,7 +33,7 @@ int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units);
 void stock_restore(struct engine *e, uint32_t sku, int64_t units);
 /* Units come in; negative: they are gone, and those that orders hold are missing. */
 void stock_receive(struct engine *e, uint32_t sku, int64_t units);
-/* Units that have not arrived yet are promised to orders that the engine does not have. */
+/* Units go to orders that the engine does not have. Those beyond the available ones are oversold, not missing. */
 void stock_oversell(struct engine *e, uint32_t sku, int64_t units);
 
 #endif

@@ -82,28 +82,20 @@ static enum result change(struct engine *e, uint32_t slot, const struct stock_en
     return RESULT_OK;
 }
 
-/* A restore holds back all units of lost orders, even if they were pre-orders. */
-static bool may_oversell(const struct engine *e, const struct command *c, uint32_t slot,
-                         int64_t units)
+static bool keeps_preorders(const struct engine *e, const struct command *c)
 {
-    return rule_in_force(e, RULE_RESTORE_KEEPS_PREORDERS) && gate_is_repeated(e, c->key) &&
-           units - stock_available(e, slot) <= UINT32_MAX;
+    return rule_in_force(e, RULE_RESTORE_KEEPS_PREORDERS) && gate_is_repeated(e, c->key);
 }
 
-/* Takes the entry's units out of the stock. Those beyond `present` are oversold. */
-static enum result take(struct engine *e, uint32_t slot, const struct stock_entry *entry,
-                        int64_t present)
+/* A restore holds back all units of lost orders, even if they were pre-orders. */
+static enum result hold_back(struct engine *e, uint32_t slot, const struct stock_entry *entry)
 {
     if (!event_room_for(e, 1)) {
         return RESULT_BACKLOG_FULL;
     }
 
     /* Must succeed from here. */
-    int64_t oversold = -entry->change - (present > 0 ? present : 0);
-    stock_receive(e, slot, entry->change + (oversold > 0 ? oversold : 0));
-    if (oversold > 0) {
-        stock_oversell(e, slot, oversold);
-    }
+    stock_oversell(e, slot, -entry->change);
     stock_add_entry(e, slot, entry);
     return RESULT_OK;
 }
@@ -137,8 +129,9 @@ enum result stock_adjust(struct engine *e, const struct command *c, struct reply
                                       .change = c->stock_adjust.delta,
                                       .by = stock_changed_by(c, c->stock_adjust.by),
                                       .reason = c->stock_adjust.reason};
-    if (entry.change < 0 && may_oversell(e, c, slot, -entry.change)) {
-        return take(e, slot, &entry, sku_at(e, slot)->available);
+    if (entry.change < 0 && keeps_preorders(e, c) &&
+        stock_available(e, slot) + entry.change >= -(int64_t)UINT32_MAX) {
+        return hold_back(e, slot, &entry);
     }
     return change(e, slot, &entry, r);
 }
@@ -159,6 +152,9 @@ enum result stock_count(struct engine *e, const struct command *c, struct reply 
         return RESULT_INVALID;
     }
     int64_t difference = c->stock_count.counted - s->available - s->reserved - unshipped;
+    if (s->received < 0 && keeps_preorders(e, c)) {
+        difference = 0; /* A restore counts only for the ledger, and cannot state such a total. */
+    }
     enum result result = change(e, slot,
                                 &(struct stock_entry){.kind = STOCK_COUNT,
                                                       .change = difference,
@@ -180,17 +176,20 @@ enum result stock_write_off(struct engine *e, const struct command *c, struct re
         return refusal;
     }
     int64_t units = c->stock_write_off.units;
-    int64_t received = sku_at(e, slot)->received;
-    if (units > received && !may_oversell(e, c, slot, units)) { /* there were never so many */
-        return refuse_units(e, STOCK_WRITE_OFF, received, r);
+    if (units > sku_at(e, slot)->received) { /* there were never so many */
+        return refuse_units(e, STOCK_WRITE_OFF, sku_at(e, slot)->received, r);
     }
-    const struct stock_entry entry = {.kind = STOCK_WRITE_OFF,
-                                      .change = -units,
-                                      .by = stock_changed_by(c, c->stock_write_off.by),
-                                      .reason = c->stock_write_off.reason};
-    enum result result = take(e, slot, &entry, received);
-    if (result == RESULT_OK) {
-        r->amount = sku_more_at(e, slot)->missing;
+    if (!event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
     }
-    return result;
+
+    /* Must succeed from here. */
+    stock_receive(e, slot, -units);
+    stock_add_entry(e, slot,
+                    &(struct stock_entry){.kind = STOCK_WRITE_OFF,
+                                          .change = -units,
+                                          .by = stock_changed_by(c, c->stock_write_off.by),
+                                          .reason = c->stock_write_off.reason});
+    r->amount = sku_more_at(e, slot)->missing;
+    return RESULT_OK;
 }

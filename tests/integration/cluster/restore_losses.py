@@ -513,6 +513,40 @@ class Losses(unittest.TestCase):
         self.assertEqual((self.sellable("S"), restored), (5, stock))
         self.assertEqual([row["details"] for row in rows if row["kind"] == "stock"], [{"units": 4, "oversold": 3}])
 
+    def open_preorders(self, units):
+        self.cluster.stage.put_sku("A", units)
+        self.open_catalogue()
+        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 9}])
+
+    def lose_paid_orders(self, users):
+        self.save()
+        for user in users:
+            self.pay(self.order(user))
+        self.repeat(self.lose()[1])
+        self.resume()
+        self.wait_persisted()
+
+    def test_lost_preorders_take_no_units_of_earlier_orders(self):
+        self.open_preorders(1)
+        shipped = self.order("a")
+        self.pay(shipped)
+        self.lose_paid_orders("b")
+        self.assertEqual((self.available(), self.cluster.ctl_json("sku", "missing", "A")), (-1, []))
+        self.cluster.ctl("order", "refund", shipped)
+        self.cluster.ctl("sku", "adjust", "A", "+3")
+        self.assertEqual(self.sellable("shop"), 2)
+
+    def test_a_delivery_and_a_count_after_two_losses_of_preorders(self):
+        self.open_preorders(1)
+        self.lose_paid_orders("abcd")
+        self.lose_paid_orders("ef")
+        exported = self.cluster.ctl("sku", "export").stdout
+        self.cluster.ctl("sku", "import", "-", "--yes", stdin=exported)
+        self.cluster.ctl("sku", "import", "-", "--yes", stdin=exported.replace(",-5,,", ",-5,2,"))
+        self.assertEqual(self.available(), -3)
+        self.cluster.ctl("sku", "count", "A", "11")
+        self.assertEqual(self.sellable("shop"), 5)
+
     def test_a_shortfall_pauses_a_lost_catalogue(self):
         self.cluster.stage.put_sku("A", 1)
         self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 5}])

@@ -104,7 +104,8 @@ static void read_numbers(struct reading *r, enum stock_column c, struct number_f
         enum number_kind kind = sheet_number_read(n->written, mark, &ignored, &n->value);
         if (kind != NUMBER_WHOLE) {
             cell_fault(r, &f->rows[i], c, n->written, wrong[kind]);
-        } else if (n->value < 0 && c == COLUMN_RECEIVED) {
+        } else if (n->value < 0 && c == COLUMN_RECEIVED && !f->adds) {
+            /* Beside `add`, it is the previous total, which pre-orders can make negative. */
             cell_fault(r, &f->rows[i], c, n->written, "is negative: a total must be 0 or more");
         }
     }

@@ -78,6 +78,14 @@ static bool is_done(const struct reply *reply)
     return reply->result == RESULT_OK || reply->result == RESULT_IDEMPOTENCY_KEY_REUSED;
 }
 
+/* Whether lost orders need more units than are available. From format 8 on, an adjustment then oversells the SKU. */
+static bool oversells(const struct losses *l, const struct sku_loss *s, int64_t units)
+{
+    const Holdfast__Sku *sku = s->before->skus->items[0];
+    return format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS) &&
+           ((s->held > 0 && units > sku->available) || units > sku->received);
+}
+
 /* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
  * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
 static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t units,
@@ -85,7 +93,7 @@ static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t 
 {
     struct command *c = begin_command(l, s, step);
     if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
-        losses_number(l->returned, s->id) == 0) {
+        losses_number(l->returned, s->id) == 0 && !oversells(l, s, units)) {
         c->kind = COMMAND_STOCK_WRITE_OFF;
         c->stock_write_off.sku = str_from(s->id);
         c->stock_write_off.reason = STR_LITERAL(REASON);
@@ -121,7 +129,7 @@ static enum ctl_exit find_sku(struct losses *l, const char *id, Holdfast__Respon
 }
 
 /* Reads the SKU, and prepares the count that changes nothing and records the units of lost orders in the ledger. A SKU that was
- * lost too is created. Refunded pre-orders can leave `received` below zero, which no count can state. */
+ * lost too is created. Pre-orders can leave `received` below zero, which any count would change before format 8. */
 static enum ctl_exit prepare_record(struct losses *l, struct sku_loss *s)
 {
     enum ctl_exit rv = find_sku(l, s->id, &s->before);
@@ -136,17 +144,20 @@ static enum ctl_exit prepare_record(struct losses *l, struct sku_loss *s)
         rv = losses_submit(l, &put, &s->reply);
         rv = rv == CTL_OK ? find_sku(l, s->id, &s->before) : rv;
     }
-    if (rv != CTL_OK || s->before == NULL || s->before->skus->items[0]->received < 0) {
+    if (rv != CTL_OK || s->before == NULL) {
         return rv;
     }
     const Holdfast__Sku *sku = s->before->skus->items[0];
+    if (sku->received < 0 && !format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS)) {
+        return CTL_OK;
+    }
     held_back_write_reason(s->reason, s->held, clock_wall_ms());
     struct command *c = begin_command(l, s, "record");
     c->kind = COMMAND_STOCK_COUNT;
     c->if_version = l->format >= 3 ? command_if_stock(sku->version, sku->received) : 0;
     c->stock_count.sku = str_from(s->id);
     c->stock_count.reason = str_from(s->reason);
-    c->stock_count.counted = sku->received;
+    c->stock_count.counted = sku->received > 0 ? sku->received : 0;
     c->stock_count.unshipped = -1;
     return CTL_OK;
 }
