@@ -64,7 +64,7 @@ def buy(is_embedded):
         files = whole_buyer.files_of(stage.expect(200, "GET", "/s/launch").body.decode(), "launch")
         stage.gateway.stop()
         stage.start_gateway("--http2", "--access-log", str(log), "--allow-origin", f"http://127.0.0.1:{SHOP_PORT}",
-                            nodes=cluster.endpoints())
+                            "--access-log-full", "1000000", nodes=cluster.endpoints())  # The crowd must not start the sampling.
         stage.wait_ready()
         gather_crowd(stage)
         opens_s = time.monotonic() + WAIT_S  # only now, because a slow machine needs long for the crowd
