@@ -162,13 +162,11 @@ static void timer_cb(uv_timer_t *timer)
     }
 }
 
-void checkpoint_driver_settle(struct engine *engine, uint64_t *rests_until_ns)
+void checkpoint_driver_settle(struct engine *engine)
 {
     uint64_t begun_ns = clock_monotonic_ns();
-    while (begun_ns >= *rests_until_ns && clock_monotonic_ns() - begun_ns < CHECKPOINT_SETTLE_NS) {
-        if (engine_settle(engine, CHECKPOINT_SETTLE_BLOCKS) == 0) {
-            *rests_until_ns = begun_ns + CHECKPOINT_REST_NS;
-        }
+    while (engine_settle(engine, CHECKPOINT_SETTLE_BLOCKS) > 0 &&
+           clock_monotonic_ns() - begun_ns < CHECKPOINT_SETTLE_NS) {
     }
 }
 

@@ -27,7 +27,6 @@ struct engine;
 #define CHECKPOINT_STEP_BLOCKS   64u
 #define CHECKPOINT_SETTLE_NS     1000000u
 #define CHECKPOINT_SETTLE_BLOCKS 256u
-#define CHECKPOINT_REST_NS       1000000000u
 
 /* A position in the log as the opaque bytes of a checkpoint, and back. */
 size_t position_encode(const struct replica_position *p,
@@ -50,7 +49,6 @@ struct checkpoint_driver {
     uint64_t last_bytes, begun_bytes; /* applied_bytes at the last one, and at this one's begin */
     uint64_t begun_ms;                /* loop time of this one's begin */
     size_t blocks;                    /* that it had then */
-    uint64_t rests_until_ns;          /* of checkpoint_driver_settle */
     void (*idle)(void *ctx);          /* waits for `taking` to end */
     void *idle_ctx;
     uv_timer_t timer;
@@ -63,9 +61,8 @@ void checkpoint_driver_init(struct checkpoint_driver *d, uv_loop_t *loop, struct
  * queue is full, or CHECKPOINT_SLICE_NS are over. Returns how many are left. */
 size_t checkpoint_hand_over(struct engine *engine, struct checkpoint *store, size_t may_wait);
 /* Lets the engine work off what applies and checkpoints put off (engine_settle), for
- * CHECKPOINT_SETTLE_NS at most: on each tick of the loop. When nothing is left, it rests for CHECKPOINT_REST_NS, so that a
- * block that changes several times is hashed once. *rests_until_ns begins as 0. */
-void checkpoint_driver_settle(struct engine *engine, uint64_t *rests_until_ns);
+ * CHECKPOINT_SETTLE_NS at most: on each tick of the loop. */
+void checkpoint_driver_settle(struct engine *engine);
 /* Now and then: begins one when it is time. applied: the log index that is applied; applied_bytes:
  * of batches, since the node started. */
 void checkpoint_driver_tick(struct checkpoint_driver *d, uint64_t applied, uint64_t applied_bytes);

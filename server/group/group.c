@@ -390,7 +390,7 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
 {
     warm_up_tick(&g->warm_up, g->loop, g->engine);
     if (!installs_active(g->installs)) {
-        checkpoint_driver_settle(g->engine, &g->checkpoints.rests_until_ns);
+        checkpoint_driver_settle(g->engine);
         checkpoint_driver_tick(&g->checkpoints, g->applied_index, g->applied_bytes);
         if (engine_initialized(g->engine) &&
             persist_driver_start(g->persist, engine_shards(g->engine)) < 0) {

@@ -303,8 +303,7 @@ static void tick_cb(uv_timer_t *timer)
 {
     (void)timer;
     uint64_t begun = processor_ns();
-    static uint64_t rests_until_ns;
-    checkpoint_driver_settle(engine, &rests_until_ns);
+    checkpoint_driver_settle(engine);
     checkpoint_expire_pins(store, uv_now(&loop));
     warm_up_tick(&warm_up, &loop, engine);
     note_max(&run.settle_max_ns, begun);

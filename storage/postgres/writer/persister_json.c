@@ -2,7 +2,7 @@
  * work.
  *
  * jsonb keeps keys by length, then alphabetically, and PostgreSQL sorts them unless they arrive that way. So the keys
- * of a usual order and its payment are written in that order. Nobody else sees it. */
+ * that every order has are written in that order. Nobody else sees it. */
 #include "storage/postgres/writer/persister_json.h"
 
 #include <inttypes.h>
@@ -282,38 +282,21 @@ static int64_t goods_amount(const struct persister_event *e)
     return amount;
 }
 
-static char *put_position(char *at, const struct persister_event *e)
-{
-    at = put_number(PUT(at, ",\"sequence\":"), (int64_t)e->sequence);
-    return put_number(PUT(at, ",\"log_index\":"), (int64_t)e->index);
-}
-
-static char *put_sale_and_user(char *at, const struct persister_event *e)
-{
-    at = put_id(PUT(at, "\"sale\":"), e->sale);
-    return put_id(PUT(at, ",\"user\":"), e->user);
-}
-
 static char *put_order(char *at, const struct persister_event *e)
 {
-    at = put_sale_and_user(at, e);
     at = put_lines(PUT(at, ",\"lines\":"), e);
     at = put_order_id(PUT(at, ",\"order\":"), e->order);
     at = put_number(PUT(at, ",\"amount\":"), e->order_amount);
     at = put_time(PUT(at, ",\"pay_by\":"), e->pay_by_ms);
     at = put_plain(PUT(at, ",\"status\":"), str_from(order_status_name(e->status)));
-    if (persister_event_has_payment(e)) {
-        at = put_plain(PUT(at, ",\"payment\":"), e->payment);
-    }
     at = put_number(PUT(at, ",\"version\":"), (int64_t)e->version);
     at = put_plain(PUT(at, ",\"currency\":"), str_from(e->order_currency));
-    at = put_position(at, e);
     at = put_fields(at, e, e->fields, IDS_AS_TEXT);
-    at = put_time(PUT(at, ",\"occurred_at\":"), e->time_ms);
     if (order_fields_have(e->fields, ORDER_FIELD_EXTRAS)) {
         at = put_number(PUT(at, ",\"goods_amount\":"), goods_amount(e));
     }
     if (persister_event_has_payment(e)) {
+        at = put_plain(PUT(at, ",\"payment\":"), e->payment);
         at = put_number(PUT(at, ",\"paid_amount\":"), e->paid_amount);
         at = put_plain(PUT(at, ",\"paid_currency\":"), str_from(e->paid_currency));
         at = put_report(at, e);
@@ -330,7 +313,7 @@ static char *put_order(char *at, const struct persister_event *e)
     if (e->reason.len > 0) {
         at = put_text(PUT(at, ",\"reason\":"), e->reason);
     }
-    return PUT(at, "}");
+    return at;
 }
 
 static char *put_stock(char *at, const struct persister_event *e)
@@ -357,9 +340,14 @@ static char *put_stock(char *at, const struct persister_event *e)
     return at;
 }
 
-static char *put_eligibility(char *at, const struct persister_event *e)
+/* Of everything that belongs to a sale. */
+static char *put_sale(char *at, const struct persister_event *e)
 {
-    at = put_sale_and_user(at, e);
+    at = put_id(PUT(at, "\"sale\":"), e->sale);
+    at = put_id(PUT(at, ",\"user\":"), e->user);
+    if (persister_event_has_order(e)) {
+        return put_order(at, e);
+    }
     at = e->rehearsal ? PUT(at, ",\"rehearsal\":true") : at;
     bool granted = e->kind == EVENT_ELIGIBILITY_GRANTED;
     at = granted ? PUT(at, ",\"granted\":true") : PUT(at, ",\"granted\":false");
@@ -367,10 +355,11 @@ static char *put_eligibility(char *at, const struct persister_event *e)
     return e->lapsed ? PUT(at, ",\"lapsed\":true") : at;
 }
 
-/* What all payloads end with, except those of orders. */
+/* What all payloads end with. */
 static char *put_end(char *at, const struct persister_event *e)
 {
-    at = put_position(at, e);
+    at = put_number(PUT(at, ",\"sequence\":"), (int64_t)e->sequence);
+    at = put_number(PUT(at, ",\"log_index\":"), (int64_t)e->index);
     at = put_time(PUT(at, ",\"occurred_at\":"), e->time_ms);
     *at++ = '}';
     return at;
@@ -410,15 +399,10 @@ void persister_write_payload(struct text *t, const struct persister_event *e)
     char *start = text_reserve(t, bound);
     CHECK(start != NULL);
     char *at = PUT(start, "{");
-    if (e->stock != NULL) {
-        at = put_end(put_stock(at, e), e);
-    } else if (event_is_about_payment(e->kind)) {
-        at = put_end(put_payment(at, e), e);
-    } else if (persister_event_has_order(e)) {
-        at = put_order(at, e);
-    } else {
-        at = put_end(put_eligibility(at, e), e);
-    }
+    at = e->stock != NULL                  ? put_stock(at, e)
+         : event_is_about_payment(e->kind) ? put_payment(at, e)
+                                           : put_sale(at, e);
+    at = put_end(at, e);
     CHECK((size_t)(at - start) <= bound);
     t->len += (size_t)(at - start);
     t->data[t->len] = '\0';

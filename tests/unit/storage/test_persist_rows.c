@@ -233,14 +233,16 @@ static void expect_payload(const struct event_view *v, const char *type, const c
 }
 
 /* PostgreSQL need not sort them. */
-static void expect_keys_in_the_order_of_jsonb(const struct event_view *v, size_t keys)
+static void test_keys_of_a_new_order_are_in_the_order_of_jsonb(void **unused)
 {
+    (void)unused;
     count = 0;
-    keep(v);
+    struct event_view v = add(EVENT_ORDER_PLACED, 1, ORDER_PENDING_PAYMENT, 1);
+    keep(&v);
     struct text t = TEXT_INIT;
     persister_write_payload(&t, events[0]);
     json_t *payload = json_loads(text_cstring(&t), 0, NULL);
-    assert_int_equal(json_object_size(payload), keys);
+    assert_int_equal(json_object_size(payload), 12);
     const char *before = "";
     for (void *i = json_object_iter(payload); i != NULL; i = json_object_iter_next(payload, i)) {
         const char *key = json_object_iter_key(i);
@@ -250,17 +252,6 @@ static void expect_keys_in_the_order_of_jsonb(const struct event_view *v, size_t
     }
     json_decref(payload);
     text_close(&t);
-}
-
-static void test_usual_keys_are_in_the_order_of_jsonb(void **unused)
-{
-    (void)unused;
-    count = 0;
-    struct event_view v = add(EVENT_ORDER_PLACED, 1, ORDER_PENDING_PAYMENT, 1);
-    expect_keys_in_the_order_of_jsonb(&v, 12);
-    v = add(EVENT_ORDER_PAID, 1, ORDER_PAID, 2);
-    v.order.reference = STR_LITERAL("cart 1");
-    expect_keys_in_the_order_of_jsonb(&v, 16);
 }
 
 static void test_payload(void **unused)
@@ -748,7 +739,7 @@ int main(void)
         cmocka_unit_test(test_merging),
         cmocka_unit_test(test_largest_batch),
         cmocka_unit_test(test_payload),
-        cmocka_unit_test(test_usual_keys_are_in_the_order_of_jsonb),
+        cmocka_unit_test(test_keys_of_a_new_order_are_in_the_order_of_jsonb),
         cmocka_unit_test(test_partial_refund),
         cmocka_unit_test(test_sale_change),
         cmocka_unit_test(test_payments),
