@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # What tools/demo and integrations/demo share: steps that show their progress, and the build in build-demo.
-# The caller sets $top, and calls stop_step when it exits.
+# The caller sets $top, and calls stop_step when it exits. Up to set_up, the demos must run in macOS's bash 3.2.
 build=${top:?}/build-demo
 ctl=$build/tools/ctl/holdfastctl
 child=
@@ -70,15 +70,28 @@ step() {
     fi
 }
 
-# Two demos must not install or build at the same time. A file system without locks is no reason to fail.
+# Two demos must not install or build at the same time. A machine or file system without locks is no reason to fail.
 lock_build() {
     exec 9<"$top"
+    command -v flock >/dev/null || return 0
     flock --nonblock 9 || step 'waiting for the build of another demo' flock 9 || true
 }
 
 unlock_build() {
-    flock --unlock 9 || true
+    flock --unlock 9 2>/dev/null || true
     exec 9<&-
+}
+
+# set_up ARGUMENT...: takes the lock and runs tools/setup. Fails, without the lock, if the demo needs a container here.
+set_up() {
+    local status=0
+    lock_build
+    "$top/tools/setup" "$@" || status=$?
+    case $status in
+    0) ;;
+    3) unlock_build && return 1 ;;
+    *) exit $status ;;
+    esac
 }
 
 build_programs() {

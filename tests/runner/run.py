@@ -11,7 +11,6 @@ import os
 import pathlib
 import shlex
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -176,8 +175,6 @@ def main() -> int:
     options = parse()
     chosen = {"quick": QUICK} if options.quick else STAGES if options.all else \
         {name: STAGES[name] for name in options.stage or ["default"]}
-    if subprocess.run(["tools/setup", *(["--yes"] if options.yes else []), *chosen], check=False).returncode != 0:
-        return 1
     sys.stdout.reconfigure(line_buffering=True)
     for ending in (signal.SIGTERM, signal.SIGHUP):  # A closed terminal does not reach the background's session.
         if signal.getsignal(ending) != signal.SIG_IGN:

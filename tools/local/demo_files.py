@@ -120,7 +120,8 @@ class Directory:
     def new_state(self) -> None:
         """Ports and names, chosen once: a node's address is part of what the cluster remembers."""
         nodes = [{"id": i + 1, "raft_port": free_port(), "node_port": free_port()} for i in range(self.options["nodes"])]
-        gateway = {"port": free_port(), "admin_port": free_port()}
+        port, admin_port, shop_port = self.published_ports() or (free_port(), free_port(), 0)
+        gateway = {"port": port, "admin_port": admin_port}
         url = self.options.get("postgres-url", "")
         self.state = {
             "format": FORMAT, "cluster_id": str(uuid.uuid4()), "nodes": nodes, "gateway": gateway,
@@ -130,6 +131,16 @@ class Directory:
             "backup": "no-backup" not in self.options, "secrets": {}, "processes": {}}
         if self.options["postgres-servers"] == 2:
             self.state[SECOND] = {}
+        if shop_port:
+            self.state["shop-server"] = {"port": shop_port}
+
+    def published_ports(self) -> list[int]:
+        """In the demo's container (tools/machine), the host reaches only these ports."""
+        try:
+            with open(self.path("published-ports"), encoding="ascii") as file:
+                return [int(word) for word in file.read().split()]
+        except FileNotFoundError:
+            return []
 
     def keep_given(self) -> None:
         """What is given counts from now on, also when the cluster is started again without it."""

@@ -28,6 +28,10 @@ test('version', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_version.py'), meson.project_source_root()])
 test('setup', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_setup.py'), meson.project_source_root()])
+test('setup-libraft', find_program('python3'), suite: ['unit', 'once'],
+  args: [files('test_libraft.py'), meson.project_source_root()])
+test('other-machines', find_program('python3'), suite: ['unit', 'once'],
+  args: [files('test_other_machines.py'), meson.project_source_root()])
 test('example-shop', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_example_shop.py'), meson.project_source_root()])
 # holdfast-chaos: what needs no process; its pages against its command table.

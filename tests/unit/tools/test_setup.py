@@ -7,6 +7,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -17,21 +18,30 @@ sys.path.insert(0, str(ROOT / "tests/runner"))
 from stages import STAGES  # noqa: E402
 
 # All packages are installed, except libllhttp-dev and those in ABSENT. apt knows packages only after an update.
-# With LISTS, it knows its sources' releases from the start, among them a vendor's. sudo resets PATH, and npm is in the home.
+# It offers the versions in OFFERS, and otherwise suitable ones. sudo resets PATH, and npm is in the home.
 STAND_INS = {
     "dpkg-query": """format=$3; shift 3
                      for name; do
                          case " libllhttp-dev $ABSENT " in *" $name "*) grep -qsw -- "$name" calls || continue ;; esac
                          case $format in *Version*) echo 0.22.1 ;; *) printf ' %s=installed' "$name" ;; esac
                      done""",
-    "apt-get": """case $LISTS:$* in
-                      :indextargets*--no-release-info* | yes:indextargets*Origin*) exec echo mirror bookworm ;;
-                      yes:indextargets*) exec printf '%s bookworm\\n' vendor mirror ;;
+    "apt-get": """case $* in
+                      indextargets*) exec echo Packages ;;
                       *--simulate*gcc-aarch64-linux-gnu*) exec echo 'Remv gcc-multilib [4:12.2.0-3]' ;;
-                      *:indextargets* | *--simulate*) exit ;;
+                      *--simulate*) exit ;;
                   esac
                   echo "$@" >>calls; [ "$1" != update ] || touch lists""",
-    "apt-cache": "[ -e lists ]",
+    "apt-cache": """[ "$1" = policy ] || exec test -e lists
+                    for name; do
+                        version=1:99
+                        for offer in liblmdb-dev=0.9.31 libraft-dev=0.22.1-1 $OFFERS; do
+                            [ "${offer%=*}" != "$name" ] || version=${offer#*=}
+                        done
+                        printf '%s:\\n  Installed: (none)\\n  Candidate: %s\\n' "$name" "$version"
+                    done""",
+    "machine/libraft": '[ "$1" = download ] || touch "$2/libraft-dev.deb"',
+    "machine/probe": "echo no meson; exit 1",
+    "node": "exit 0",
     "home/npm": 'echo npm "$@" >>calls',
     "npm": "exit 1",
     "id": "echo 1000",
@@ -49,25 +59,29 @@ class Outcome:
 
 
 def setup(*names: str, release: str = "bookworm", absent: str = "", files: tuple[str, ...] = (LLHTTP,), axe: str = "",
-          answer: str = "y", status: int = 0, lists: bool = False, processor: str = "x86_64") -> Outcome:
+          answer: str = "y", status: int = 0, offers: str = "", processor: str = "x86_64",
+          programs: dict[str, str] | None = None) -> Outcome:
     """Runs a copy of the script at a terminal. Its paths lead into a temporary folder that has these files."""
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         text = re.sub(r"(?<=[ =\"])/(?=(etc|lib|usr)/)", f"{folder}/", (ROOT / "tools/setup").read_text(encoding="utf-8"))
         (folder / "etc/apt/sources.list.d").mkdir(parents=True)
         (folder / "etc/os-release").write_text(f"VERSION_CODENAME={release}\n", encoding="utf-8")
+        (folder / "etc/debian_version").touch()
         (folder / "home").mkdir()
+        (folder / "machine").mkdir()
+        shutil.copy(ROOT / "tools/machine/offers.sh", folder / "machine")
         for file in files:
             (folder / file).parent.mkdir(parents=True)
             (folder / file).touch()
-        for program, script in {**STAND_INS, "setup": text}.items():
+        for program, script in {**STAND_INS, **(programs or {}), "setup": text}.items():
             (folder / program).write_text(script if program == "setup" else f"#!/bin/sh\n{script}\n", encoding="utf-8")
             (folder / program).chmod(0o755)
         keyboard, terminal = os.openpty()
         os.write(keyboard, f"{answer}\n".encode())
         done = subprocess.run([folder / "setup", *names], cwd=folder, stdin=terminal, timeout=60, capture_output=True, text=True,
                               env={**os.environ, "PATH": f"{folder}/home:{folder}:{os.environ['PATH']}", "ABSENT": absent,
-                                   "AXE_JS": axe, "LISTS": "yes" if lists else "", "HOSTTYPE": processor})
+                                   "AXE_JS": axe, "OFFERS": offers, "HOSTTYPE": processor})
         os.close(keyboard)
         os.close(terminal)
         assert done.returncode == status, done
@@ -76,6 +90,7 @@ def setup(*names: str, release: str = "bookworm", absent: str = "", files: tuple
                        sorted(path.name for path in folder.glob("etc/*/**/*") if not path.is_dir()))
 
 
+@unittest.skipUnless(shutil.which("dpkg"), "this machine has no dpkg to compare versions")
 class Setup(unittest.TestCase):
     def test_a_new_container_has_no_lists_of_packages(self) -> None:
         for release, package in (("trixie", "libllhttp-dev"), ("bookworm", "node-llhttp")):
@@ -83,9 +98,35 @@ class Setup(unittest.TestCase):
             self.assertTrue(update.startswith("update"), update)
             self.assertEqual(install.split()[-1], package)
 
-    def test_backports_come_from_the_mirror_of_debian(self) -> None:
-        for lists in False, True:
-            self.assertIn("added mirror bookworm-backports", setup(absent="libraft-dev", lists=lists).said)
+    def test_libraft_needs_no_new_source(self) -> None:
+        for release, package in ("bookworm", "/libraft-dev.deb"), ("trixie", " libraft-dev"):
+            done = setup(release=release, absent="libraft-dev")
+            self.assertTrue(done.calls[-1].endswith(package), done.calls)
+            self.assertEqual(done.created, [])
+
+    def test_a_mirror_without_libraft_changes_nothing(self) -> None:
+        done = setup("default", absent="gcc libraft-dev postgresql-common nats-server", status=3,
+                     programs={"machine/libraft": "exit 1"})
+        self.assertEqual((done.calls, done.created), (["update -q"], []))
+
+    def test_unsuitable_versions_are_found_before_any_change(self) -> None:
+        for offer in "meson=0.61.2-1", "libuv1-dev=1:1.43.0", "libraft-dev=0.23.0-1", "libnats-dev=(none)":
+            done = setup(release="jammy", absent="gcc postgresql-common", offers=offer, status=3)
+            self.assertEqual((done.calls, done.created), ([], []))
+            self.assertIn(f"no suitable version of: {offer.partition('=')[0]} (", done.said)
+
+    def test_another_system_installs_what_it_offers(self) -> None:
+        done = setup("default", release="noble", absent="chromium gcc libraft-dev", offers="chromium=(none)")
+        self.assertRegex(done.calls[-1], "recommends gcc libraft-dev$")
+        self.assertIn("does not offer chromium", done.said)
+
+    def test_without_root_it_uses_what_is_installed(self) -> None:
+        self.assertRegex(setup(absent="meson", programs={"sudo": "exit 1"}, status=3).said, "root or sudo.*\n.*no meson\n$")
+        self.assertEqual(setup("default", absent="zsh", programs={"sudo": "exit 1", "machine/probe": "exit 0"}).calls, [])
+
+    def test_an_old_node_is_found_before_any_change(self) -> None:
+        for release in "bookworm", "trixie":
+            self.assertEqual(setup("node", release=release, absent="gcc", programs={"node": "exit 1"}, status=3).calls, [])
 
     def test_a_removal_is_named_and_confirmed(self) -> None:
         absent = "gcc-aarch64-linux-gnu postgresql-common"
@@ -117,7 +158,7 @@ class Setup(unittest.TestCase):
     def test_the_question_names_every_lasting_change(self) -> None:
         absent = "libraft-dev postgresql postgresql-common nats-server"
         created = setup("default", absent=absent).created
-        self.assertEqual(created, ["createcluster.conf", "holdfast-backports.sources", "nats-server.service"])
+        self.assertEqual(created, ["createcluster.conf", "nats-server.service"])
         declined = setup("default", absent=absent, answer="n", status=1)
         self.assertEqual((declined.calls, declined.created), ([], []))
         for name in created:

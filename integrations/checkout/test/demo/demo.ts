@@ -44,7 +44,9 @@ export class Demo {
 
     /** A crowd arrives within `crowdMs`. Call `stop` afterwards. */
     static async start(crowdMs: number): Promise<Demo> {
-        const port = await reservePort(), serviceUrl = `http://127.0.0.1:${await reservePort()}`
+        // In a container, the host reaches only the port that tools/machine/container has published.
+        const port = Number(process.env.DEMO_PUBLISHED_PORTS) || await reservePort()
+        const serviceUrl = `http://127.0.0.1:${await reservePort()}`
         const shop = await Shop.start({
             name: "checkout", // The dashboard recognises the service by this name.
             nodes: 3, backup: true, port, prefix: "/shop", stripeKey: "sk_test_demo", serve: false,

@@ -17,11 +17,13 @@ test("--once goes through the whole story, even if the shell names a proxy", asy
     assert.match(stdout, /every step worked/)
 })
 
-test("without a recent Node.js, it says how to get one before it builds anything", context => {
+test("without a recent Node.js or a container engine, it says how to get one before it builds anything", context => {
     const dir = mkdtempSync(`${tmpdir()}/holdfast-old-node-`)
     context.after(() => rmSync(dir, { recursive: true }))
-    writeFileSync(`${dir}/node`, "#!/bin/sh\nexit 1\n", { mode: 0o755 })
+    for (const program of ["node", "docker", "podman"]) {
+        writeFileSync(`${dir}/${program}`, "#!/bin/sh\nexit 1\n", { mode: 0o755 })
+    }
     const { status, stderr } = spawnSync(SCRIPT, { encoding: "utf8", env: { PATH: `${dir}:${process.env.PATH}` } })
     assert.equal(status, 1)
-    assert.match(stderr, /Node\.js 20.*apt install nodejs npm.*nodejs\.org\S+\n$/s)
+    assert.match(stderr, /Node\.js 20.*apt install nodejs npm.*nodejs\.org.*Docker or Podman.*dependencies\.md lists\.\n$/s)
 })
