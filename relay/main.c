@@ -14,6 +14,7 @@
 #include <sodium.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "base/config/options.h"
 #include "base/config/secret_file.h"
 #include "base/failpoint.h"
@@ -159,6 +160,7 @@ int main(int argc, char **argv)
     static char postgres_url[POSTGRES_URL_SIZE];
     int operands;
     enum log_level level;
+    host_paths_export_ca_file();
     log_start_service();
     switch (options_parse(&options, argc, argv, &operands)) {
     case OPTIONS_HELP:

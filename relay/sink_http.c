@@ -17,6 +17,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/config/host_paths.h"
 #include "base/text.h"
 #include "relay/cloudevent.h"
 #include "relay/ladder.h"
@@ -230,8 +231,9 @@ static CURLcode prepare(struct request *r, const struct sink_config *config)
     /* One file and no directory: libcurl reads it once, and not for each connection; and who names
      * a file trusts that alone. */
     rv = rv == CURLE_OK ? curl_easy_setopt(r->easy, CURLOPT_CAPATH, NULL) : rv;
-    if (rv == CURLE_OK && config->ca_file != NULL) {
-        rv = curl_easy_setopt(r->easy, CURLOPT_CAINFO, config->ca_file);
+    const char *ca_file = config->ca_file != NULL ? config->ca_file : host_paths_ca_file();
+    if (rv == CURLE_OK && ca_file != NULL) {
+        rv = curl_easy_setopt(r->easy, CURLOPT_CAINFO, ca_file);
     }
     return rv;
 }

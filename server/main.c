@@ -8,6 +8,7 @@
 #include <uv.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "base/file.h"
 #include "base/heap.h"
 #include "base/log.h"
@@ -83,6 +84,7 @@ int main(int argc, char **argv)
 {
     static struct process p;
     struct node_options *options = &p.options;
+    host_paths_export_ca_file();
     log_start_service();
     p.argc = argc;
     p.argv = argv;

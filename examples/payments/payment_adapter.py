@@ -11,6 +11,8 @@ Environment:
     HOLDFAST_PAYMENT_SECRET_FILE    the secret with which holdfast's payment events are signed
     PLATFORM_SECRET                 the secret with which the platform signs its webhooks
 """
+from __future__ import annotations
+
 import base64
 import hashlib
 import hmac

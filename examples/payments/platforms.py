@@ -10,6 +10,8 @@ payment_adapter.py shows both.
 
 Read docs/reference/payment-rules.md#limitations-of-the-example-translations before you use it.
 """
+from __future__ import annotations
+
 import datetime
 import logging
 import re
@@ -17,10 +19,10 @@ import sqlite3
 import threading
 from collections.abc import Callable
 from decimal import Decimal
-from typing import Any
+from typing import Any, Union
 
 Event = dict[str, Any]
-Time = int | str  # seconds since 1970, or RFC 3339
+Time = Union[int, str]  # seconds since 1970, or RFC 3339
 
 CAPTURES_BY_HAND = False  # True if your Adyen account uses manual capture
 # Adyen's payment methods that have no separate capture, even on such an account. Add those that you offer.

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "base/config/options.h"
 #include "base/log.h"
 #include "proto/format.h"
@@ -34,6 +35,7 @@ static void help_print(FILE *out)
 
 int main(int argc, char **argv)
 {
+    host_paths_export_ca_file();
     log_init("holdfast-bench", LOG_LEVEL_INFO);
     signal(SIGPIPE, SIG_IGN);
     if (argc < 2) {

@@ -4,6 +4,8 @@ Owns: connections, what an answer means (docs/reference/problems.md): 2xx ok; 4x
 504, a reset, silence: in doubt. Refuses: to decide whether to ask again (workload.py does).
 Happy path: request(call) -> perform(request) -> Attempt. Not thread-safe: one Caller a client.
 """
+from __future__ import annotations
+
 import calendar
 import http.client
 import json

@@ -12,9 +12,10 @@ changes all the same shows as a difference. Only events may still come, for the 
 product has been available again for 10 s: the tables and the deliveries are read until they fit each other. Deliveries
 are what the receiver of events wrote down, in the order in which they came (receiver.py).
 """
+from __future__ import annotations
+
 import contextlib
 import functools
-import glob
 import json
 import pathlib
 import subprocess
@@ -22,7 +23,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from programs import write_whole
+from programs import has_postgres, postgres as postgres_folder, write_whole
 
 TABLES = ("orders", "order_lines", "eligibilities", "payments", "outbox", "watermark", "cluster")
 AUDIT_S = 150
@@ -55,7 +56,7 @@ def wait_for_deadlines(cluster, sales, patience_s):
 
 
 def psql(url, statement, timeout=120):
-    program = (["psql"] + sorted(glob.glob("/usr/lib/postgresql/*/bin/psql")))[-1]  # the first is a wrapper in Perl
+    program = f"{postgres_folder()}/psql" if has_postgres() else "psql"  # Debian's PATH has a wrapper in Perl
     done = subprocess.run([program, "-XAtq", "-v", "ON_ERROR_STOP=1", "-d", url, "-c", statement], text=True,
                           capture_output=True, timeout=timeout, stdin=subprocess.DEVNULL, start_new_session=True)
     if done.returncode != 0:

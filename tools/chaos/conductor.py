@@ -123,6 +123,8 @@ class Conductor:
     def set_up(self):
         plan = self.plan
         self.show()
+        if plan.https:
+            needs.require_https_tools(plan.gateway_options)
         self.stand = make_stand(plan, self.build, (self.out / "nodes").resolve())
         kinds, missing = faults.available(self.stand)
         wanted = {e.kind for e in plan.schedule}

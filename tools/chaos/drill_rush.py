@@ -23,6 +23,8 @@ is gone or on hold. Only payments are sent again, as a payment platform does. Th
 Extras, exchanges, SKUs with parts and the hold of the waiting line need data format 5, and are left out without it.
 From format 6 on, buyers also wait for a kit.
 """
+from __future__ import annotations
+
 import collections
 import dataclasses
 import functools

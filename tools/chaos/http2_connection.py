@@ -1,4 +1,6 @@
 """The connection of a Caller to a gateway with --http2."""
+from __future__ import annotations
+
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

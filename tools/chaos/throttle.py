@@ -10,6 +10,9 @@ import signal
 import sys
 import time
 
+sys.path.append(os.path.join(os.path.dirname(os.path.realpath(__file__)), "../local"))
+import pidfd  # noqa: E402
+
 PERIOD_S = 0.1  # the default period of a control group's CPU limit
 
 
@@ -17,13 +20,13 @@ def main(percent: int, *pids: int) -> None:
     descriptors = []
     for pid in pids:
         with contextlib.suppress(ProcessLookupError):
-            descriptors.append(os.pidfd_open(pid))
+            descriptors.append(pidfd.open_process(pid))
     print("throttling", file=sys.stderr, flush=True)
     while True:
         for number, share in ((signal.SIGSTOP, 100 - percent), (signal.SIGCONT, percent)):
             for descriptor in descriptors:
                 with contextlib.suppress(ProcessLookupError):
-                    signal.pidfd_send_signal(descriptor, number)
+                    pidfd.send_signal(descriptor, number)
             time.sleep(PERIOD_S * share / 100)
 
 

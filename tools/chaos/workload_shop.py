@@ -13,6 +13,8 @@ Three rules keep every history decidable:
 - Every order line has the sale's price. From data format 6 on, a waiver beside an order line that stays would lower the
   prices of the others, so such an exchange waives nothing.
 """
+from __future__ import annotations
+
 import collections
 import contextlib
 import dataclasses

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/config/environment.h"
+#include "base/config/host_paths.h"
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "tools/ctl/core/context.h"
@@ -87,6 +88,7 @@ int main(int argc, char **argv)
     if (getenv(PAGES_COMPLETE) != NULL) {
         return (int)complete(argc, argv);
     }
+    host_paths_export_ca_file();
     log_init("holdfastctl", LOG_LEVEL_WARN);
     (void)setlocale(LC_CTYPE,
                     "C.UTF-8"); /* how wide letters are; texts are UTF-8 whatever the user has */

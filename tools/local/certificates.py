@@ -1,4 +1,6 @@
 """A throwaway certificate authority for gateways on this machine. It needs the program `openssl`."""
+from __future__ import annotations
+
 import os
 import pathlib
 import ssl

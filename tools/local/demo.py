@@ -24,9 +24,12 @@ done, so that up may be run again after anything.
 Failure modes: a process that ends, or a cluster that is not ready in time: the tail of the log that matters is shown,
 what this run started is stopped, data stay. A shop that never started is forgotten (demo_shop.py).
 """
+from __future__ import annotations
+
 import json
 import os
 import pathlib
+import shlex
 import signal
 import socket
 import subprocess
@@ -182,7 +185,8 @@ class Demo(Directory):
         if self.state.get("backup"):
             self.start("backup", [self.holdfastctl, "backup", "run", self.path("backup"), "--keep=1h",
                                   "--cluster-key-file", self.link_keys().credential("operator/backup"),
-                                  *["--no-postgres"] * (not self.databases())], self.environment())
+                                  *["--no-postgres"] * (not self.databases())],
+                       {**self.environment(), "PATH": demo_postgres.client_path(self)})
 
     # ---- readiness ----
 
@@ -242,10 +246,11 @@ class Demo(Directory):
         }.items() if name in self.typed and not same), None)
         if other:
             raise Failed(f"the cluster in {self.dir} was created with a different --{other}",
-                         f"holdfastctl demo down --wipe --dir {self.dir}, or another --dir", REFUSED)
+                         f"holdfastctl demo down --wipe --dir {shlex.quote(self.dir)}, or another --dir", REFUSED)
 
     def up(self) -> dict[str, typing.Any]:
         shop = demo_shop.parse(self.options["shop"]) if "shop" in self.options else None
+        demo_postgres.check_installed(self)
         self.open(create=True)
         self.check_same()
         demo_gateways.choose(self)
@@ -279,7 +284,7 @@ class Demo(Directory):
         say("the demo is already running" if already else "the demo is running")
         if self.link_keys().cluster_key:
             say("this demo uses the old cluster key, and links that use it are not encrypted; the default is credentials")
-        hint(f". {self.dir}/env, then: holdfastctl status")
+        hint(f". {shlex.quote(self.path('env'))}, then: holdfastctl status")
         return {"dir": self.dir, **{key: self.state["addresses"].get(key) for key in ("url", "admin_url", "urls", "endpoints")},
                 "postgres_url": self.text("postgres", "url") or None, "env": self.path("env"),
                 "monitoring": self.text("addresses", "monitoring"), "already_up": already, "secrets": self.state["secrets"],
@@ -322,7 +327,7 @@ class Demo(Directory):
                  "monitoring": monitoring.get(name, "")} for name, p in s["processes"].items()]
         if not all(map(self.is_up, self.wanted())):
             say("some of the demo's processes are not running" if rows else "the demo is stopped")
-            hint(f"holdfastctl demo up --dir {self.dir}")
+            hint(f"holdfastctl demo up --dir {shlex.quote(self.dir)}")
             self.exit_status = FAILURE
         return rows
 
@@ -330,7 +335,7 @@ class Demo(Directory):
         """Says how its gateways read the file of API keys again."""
         self.read_state()
         running = [str(self.child(name).pid) for name in demo_gateways.names(self) if self.is_up(name)]
-        hint(f"kill -HUP {' '.join(running)}" if running else f"holdfastctl demo up --dir {self.dir}")
+        hint(f"kill -HUP {' '.join(running)}" if running else f"holdfastctl demo up --dir {shlex.quote(self.dir)}")
 
 
 def is_ready(port: int) -> bool:

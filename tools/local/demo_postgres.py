@@ -1,4 +1,4 @@
-"""The private PostgreSQL of a demo (demo.py), or two of them: Debian's programs, one Unix socket each, no TCP port, no service
+"""The private PostgreSQL of a demo (demo.py), or two of them: the host's programs, one Unix socket each, no TCP port, no service
 touched.
 
 PostgreSQL refuses to run as root: then it runs as user postgres, and its files stand where that user can reach them
@@ -7,6 +7,7 @@ socket). Authentication is trust: the socket's directory is closed to everybody 
 """
 import os
 import pathlib
+import pwd
 import subprocess
 import tempfile
 import typing
@@ -20,6 +21,7 @@ if typing.TYPE_CHECKING:
     from demo import Demo
 
 HOME_MAX = 107 - len("/.s.PGSQL.5432")  # bytes of a socket's path
+INSTALL = "install PostgreSQL (Debian: postgresql, Red Hat: postgresql-server)"
 
 
 def run(*words: object, log: str = os.devnull) -> bool:
@@ -29,13 +31,27 @@ def run(*words: object, log: str = os.devnull) -> bool:
                               stderr=out, check=False).returncode == 0
 
 
+def check_installed(demo: "Demo") -> None:
+    """Before a new demo records that it has a private server, because --no-postgres is refused afterwards."""
+    if os.path.exists(demo.path("demo.json")) or "no-postgres" in demo.options or demo.options.get("postgres-url"):
+        return
+    if not programs.has_postgres():
+        raise Failed("PostgreSQL is not installed", f"{INSTALL}, or holdfastctl demo up --no-postgres")
+    try:
+        if os.geteuid() == 0:
+            pwd.getpwnam("postgres")
+    except KeyError:
+        raise Failed("PostgreSQL does not run as root, and there is no user postgres",
+                     "run this as another user, or holdfastctl demo up --no-postgres") from None
+
+
 def make_home(demo: "Demo", name: str) -> str:
     """The directory of a server's files. name: of its process, its directory, and its group in the state."""
     home = demo.path(name)
     if len(os.fsencode(home)) <= HOME_MAX and not set(home) & set(',"'):  # PostgreSQL reads a list of directories
         os.makedirs(home, 0o700, exist_ok=True)
         give_to_server(home)
-        if run("/usr/bin/test", "-x", home):
+        if run("/bin/sh", "-c", 'test -x "$0"', home):
             return home
         os.rmdir(home)
     demo.state[name]["outside"] = tempfile.mkdtemp(prefix="holdfast-demo-", dir="/var/tmp")
@@ -47,8 +63,7 @@ def make_data(data: pathlib.Path, log: str) -> None:
     fresh = data.with_name("data.new")  # until it is whole
     run("rm", "-rf", fresh)
     bin_dir = programs.postgres()
-    if not run(f"{bin_dir}/initdb", *initdb_options(fresh, superuser="holdfast", locale="C.UTF-8"), "--no-instructions",
-               log=log) or \
+    if not run(f"{bin_dir}/initdb", *initdb_options(fresh, superuser="holdfast", locale="C.UTF-8"), log=log) or \
        not run("/bin/sh", "-c", 'echo "CREATE DATABASE holdfast" | "$0" --single -D "$1" postgres', f"{bin_dir}/postgres",
                fresh, log=log):
         raise Failed("initdb failed", log=log)
@@ -76,6 +91,15 @@ def start(demo: "Demo", name: str) -> None:
         demo.pause(name, "did not start")
 
 
+def client_path(demo: "Demo") -> str:
+    """PATH for the backup. Another pg_dump of the host may be too old for the demo's own server."""
+    folders = os.get_exec_path()
+    if demo.state["postgres"]["mode"] == "private":
+        version = pathlib.Path(demo.state["postgres"]["home"], "data/PG_VERSION").read_text().strip()
+        folders.insert(0, programs.postgres(version))
+    return os.pathsep.join(folders)
+
+
 def up(demo: "Demo") -> None:
     """Starts what the demo has of its own; writes the files that tell the nodes of all; brings the schemas up to date."""
     names = demo.databases()
@@ -84,7 +108,7 @@ def up(demo: "Demo") -> None:
             for name in names:
                 start(demo, name)
         except (FileNotFoundError, LookupError) as e:  # no program, no user postgres
-            raise Failed(str(e), "apt-get install postgresql, or holdfastctl demo up --no-postgres") from None
+            raise Failed(str(e), INSTALL) from None
     for name in names:  # a password in arguments could be read by everybody
         group, key = ("secrets", "postgres_url_file") if name != SECOND else (SECOND, "url_file")
         demo.state[group][key] = demo.path(f"secrets/{name}-url")

@@ -3,9 +3,12 @@
 In the state, "shop" is the shop that this run uses, and "shop_started" is the last one with which the demo came up, or
 null. A run that fails returns to that one, so a mistake in --shop does not outlast the command.
 """
+from __future__ import annotations
+
 import ast
 import os
 import socket
+import sys
 import typing
 import urllib.parse
 
@@ -16,7 +19,6 @@ from processes import release_ports
 if typing.TYPE_CHECKING:
     from demo import Demo
 
-PYTHON = "/usr/bin/python3"
 DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
@@ -41,7 +43,7 @@ def command(path: str) -> list[str]:
                 raise Failed(f"the shop {path} is neither an executable nor a Python program",
                              "chmod +x, with a first line such as #!/usr/bin/env node; or start it yourself, and pass its URL",
                              USAGE) from None
-    return [PYTHON, path]
+    return [sys.executable, path]
 
 
 def parse(option: str) -> str:

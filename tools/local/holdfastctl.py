@@ -7,6 +7,8 @@
 
 An unexpected result is an AssertionError that shows the command and all of its output.
 """
+from __future__ import annotations
+
 import json
 import os
 import pathlib

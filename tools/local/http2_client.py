@@ -1,4 +1,6 @@
 """An HTTP/2 client that shows every stream. It needs the package python3-h2, so import it only where it is used."""
+from __future__ import annotations
+
 import dataclasses
 import socket
 import ssl

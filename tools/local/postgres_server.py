@@ -1,9 +1,11 @@
-"""Creates, starts and stops a private PostgreSQL with Debian's programs, for the demo, the fault tool and the tests.
+"""Creates, starts and stops a private PostgreSQL with the host's programs, for the demo, the fault tool and the tests.
 
 A server has its data in DIR/data, its log in DIR/log and its Unix socket in DIR. It has no TCP port unless a setting
 gives it one. PostgreSQL refuses to run as root, so root runs it as the user postgres. A program that fails is an
 AssertionError with the end of the server's log; FileNotFoundError means that PostgreSQL is not installed.
 """
+from __future__ import annotations
+
 import os
 import pathlib
 import shutil

@@ -18,6 +18,8 @@ import subprocess
 import threading
 import time
 
+import pidfd
+
 PATIENCE_S = 60  # for things that must happen; nothing is measured against it
 UNKNOWN_STATUS = 256  # of a process that ended and was not our child
 
@@ -233,7 +235,7 @@ class Child:
     def __init__(self, pid, started):
         self.pid, self.started, self.returncode = pid, started, None
         try:
-            self.fd = os.pidfd_open(pid)
+            self.fd = pidfd.open_process(pid)
         except OSError:
             self.fd = None
         if self.fd is None or started is None or start_time(pid) != started:
@@ -248,7 +250,7 @@ class Child:
         """By the descriptor: never another process's, whatever happened to the pid."""
         if self.poll() is None:
             try:
-                signal.pidfd_send_signal(self.fd, number)
+                pidfd.send_signal(self.fd, number)
             except ProcessLookupError:
                 pass
 

@@ -4,12 +4,16 @@ with which every cluster on this machine starts them: that of `holdfastctl demo`
     build = programs.default()                   # what this tool came with
     programs.path(build, "holdfastd")            # build/server/holdfastd, or /usr/bin/holdfastd
 """
+from __future__ import annotations
+
 import base64
 import glob
 import hashlib
 import os
 import pathlib
 import re
+import shutil
+import subprocess
 from collections.abc import Iterable
 
 BUILT = {
@@ -91,9 +95,27 @@ def as_postgres() -> list[str]:
 
 
 def postgres(version: str = "") -> str:
-    """The directory with Debian's programs of PostgreSQL: the newest, or this version. OSError: it is not installed."""
-    found = sorted(glob.glob(f"/usr/lib/postgresql/{version or '*'}/bin"),
-                   key=lambda path: [int(n) for n in re.findall(r"\d+", path)])
-    if not found:
-        raise FileNotFoundError(f"PostgreSQL{version and ' ' + version} is not installed")
-    return found[-1]
+    """The directory with the programs of a PostgreSQL server, of this major version if one is given: the newest in the
+    directories of Debian's and postgresql.org's packages, or else the one in PATH. OSError: it is not installed."""
+    found = [file for prefix in ("/usr/lib/postgresql/", "/usr/pgsql-")
+             for file in glob.glob(f"{prefix}{version or '[0-9]*'}/bin/initdb")]
+    if found:
+        return os.path.dirname(max(found, key=lambda path: [int(n) for n in re.findall(r"\d+", path)]))
+    for folder in os.get_exec_path():
+        initdb = shutil.which("initdb", path=folder)
+        if initdb and (not version or major_version(initdb) == version):
+            return os.path.dirname(os.path.realpath(initdb))
+    raise FileNotFoundError(f"PostgreSQL{version and ' ' + version} is not installed")
+
+
+def major_version(program: str) -> str:
+    printed = subprocess.run([program, "--version"], capture_output=True, text=True, check=False).stdout
+    return next(iter(re.findall(r"\d+", printed)), "")
+
+
+def has_postgres() -> bool:
+    try:
+        postgres()
+    except FileNotFoundError:
+        return False
+    return True

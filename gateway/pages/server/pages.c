@@ -13,7 +13,9 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "base/config/host_paths.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "gateway/api/forward/forward_page.h"
@@ -37,7 +39,6 @@
 
 #define SALE_MS    300   /* so long the page waits for a node: then its script has to */
 #define WARNING_MS 60000 /* between two warnings about pictures */
-#define ZONES      "/usr/share/zoneinfo"
 
 struct pages {
     struct words words;
@@ -103,10 +104,12 @@ int pages_set_time_zone(const char *name)
     char path[PATH_MAX];
     struct stat st;
     if (name != NULL) {
-        snprintf(path, sizeof path, ZONES "/%s", name);
+        const char *zones = host_paths_time_zones();
+        snprintf(path, sizeof path, "%s/%s", zones, name);
         if (stat(path, &st) != 0 || !S_ISREG(st.st_mode)) {
-            log_error("time-zone: '%s' is not in " ZONES "; use a name such as Europe/Berlin",
-                      name);
+            log_error("time-zone: '%s' is not in %s; %s", name, zones,
+                      access(zones, F_OK) == 0 ? "use a name such as Europe/Berlin"
+                                               : "install tzdata, or name its directory in TZDIR");
             return -1;
         }
         CHECK(setenv("TZ", name, 1) == 0);

@@ -8,13 +8,15 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "base/file.h"
 #include "tools/bench/sale/sale.h"
 
 int sale_events_open(struct sale *s)
 {
-    char program[PATH_MAX], ctl[CLUSTER_COMMAND_SIZE], python[] = "/usr/bin/python3",
-                                                       no_cache[] = "-B", said[8] = "";
+    char program[PATH_MAX], ctl[CLUSTER_COMMAND_SIZE], python[PATH_MAX], no_cache[] = "-B",
+                                                                         said[8] = "";
+    snprintf(python, sizeof python, "%s", host_paths_python());
     char *arguments[] = {python, no_cache, program, s->run.catalog.sale, ctl, NULL};
     int ends[2];
     pid_t pid;
@@ -25,14 +27,14 @@ int sale_events_open(struct sale *s)
           posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) == 0);
     bool good = file_find(FILE_TOOL("chaos/deliveries.py"), program, sizeof program) &&
                 cluster_command(&s->run.cluster, "", ctl, sizeof ctl) == 0 &&
-                posix_spawn(&pid, python, &actions, NULL, arguments, environ) == 0;
+                posix_spawnp(&pid, python, &actions, NULL, arguments, environ) == 0;
     posix_spawn_file_actions_destroy(&actions);
     close(ends[1]);
     s->webhook = fdopen(ends[0], "r");
     CHECK(s->webhook != NULL);
     if (!good || fgets(said, sizeof said, s->webhook) == NULL) {
-        fprintf(stderr,
-                "cannot register the webhook; --events requires a cluster with PostgreSQL\n");
+        fprintf(stderr, "cannot register the webhook; --events requires a cluster with PostgreSQL, "
+                        "and Python\n");
         return -1;
     }
     return 0;

@@ -17,6 +17,8 @@ before the restore began, so the product's list of losses is only ever the thing
 An exchange has events in several shards, and so has a refund after it. If PostgreSQL has only some of them, the product
 can neither repeat the change nor count its units exactly. The calls for that order then count as in doubt.
 """
+from __future__ import annotations
+
 import collections
 from collections.abc import Iterable
 from typing import Any

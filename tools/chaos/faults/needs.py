@@ -1,10 +1,12 @@
 """What faults need, and whether it is here: on this machine, and in the stand."""
 import functools
-import glob
+import importlib.util
 import os
 import re
 import shutil
 import subprocess
+
+import programs
 
 CAP_NET_ADMIN, CAP_SYS_ADMIN = 12, 21
 SBIN = ["/usr/local/sbin", "/usr/sbin", "/sbin"]
@@ -56,7 +58,7 @@ def _own_disk():
 
 
 def _postgres():
-    return None if glob.glob("/usr/lib/postgresql/*/bin/postgres") else "needs PostgreSQL's programs"
+    return None if programs.has_postgres() else "needs PostgreSQL's programs"
 
 
 MACHINE = {"root": _root, "nft": _nft, "namespaces": _namespaces, "own-disk": _own_disk, "postgres": _postgres,
@@ -94,6 +96,13 @@ STAND = {
     "pg-proxies": (lambda s: s.pg_proxies, "the processes of this cluster connect to PostgreSQL directly"),
     "failpoints": (lambda s: s.failpoints, NO_FAILPOINTS),
 }
+
+
+def require_https_tools(gateway_options: list[str]) -> None:
+    if not shutil.which("openssl"):
+        raise RuntimeError("HTTPS needs the program openssl, which is not installed")
+    if "--http2" in gateway_options and importlib.util.find_spec("h2") is None:
+        raise RuntimeError("HTTP/2 needs the Python package h2 (Debian: python3-h2, elsewhere: pip install h2)")
 
 
 def describe_lack(kinds: set[str]) -> str:

@@ -9,19 +9,49 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "tools/ctl/core/child.h"
 
-/* The option --dbname with all settings of the connection but its secrets, which every user of the
- * host could read on a command line. */
+static const char *find_setting(const PQconninfoOption *settings, const char *keyword)
+{
+    for (const PQconninfoOption *s = settings; s->keyword != NULL; s++) {
+        if (s->val != NULL && strcmp(s->keyword, keyword) == 0) {
+            return s->val;
+        }
+    }
+    return "";
+}
+
+/* The settings that libpq chooses by itself in this environment. PQconndefaults lacks those that it chooses only for a
+ * connection, so this prepares one, which the invalid port ends before it opens a socket. The placeholders keep the port,
+ * the user and the database from ever counting as defaults. */
+static PQconninfoOption *read_defaults(const char *service)
+{
+    const char *const keywords[] = {"service", "port", "user", "dbname", "password", NULL};
+    const char *const values[] = {service, "0", "\t", "\t", "\t", NULL};
+    PGconn *unused = PQconnectStartParams(keywords, values, 0);
+    PQconninfoOption *defaults = PQconninfo(unused);
+    CHECK(defaults != NULL);
+    PQfinish(unused);
+    return defaults;
+}
+
+/* The option --dbname with the settings of the connection. It omits secrets, which every user of the host could read on
+ * a command line, and defaults, because the program may have an older libpq that refuses their keywords. */
 static void describe_connection(PGconn *connection, struct text *option)
 {
     PQconninfoOption *settings = PQconninfo(connection);
     CHECK(settings != NULL);
+    PQconninfoOption *defaults = read_defaults(find_setting(settings, "service"));
     text_appendf(option, "--dbname=");
     for (const PQconninfoOption *s = settings; s->keyword != NULL; s++) {
         if (s->val == NULL || s->val[0] == '\0' || strcmp(s->dispchar, "*") == 0) {
+            continue;
+        }
+        if (strcmp(s->keyword, "service") != 0 &&
+            strcmp(s->val, find_setting(defaults, s->keyword)) == 0) {
             continue;
         }
         text_appendf(option, "%s='", s->keyword);
@@ -30,6 +60,7 @@ static void describe_connection(PGconn *connection, struct text *option)
         }
         text_appendf(option, "' ");
     }
+    PQconninfoFree(defaults);
     PQconninfoFree(settings);
 }
 
@@ -62,7 +93,7 @@ static void log_lines(const char *name, int fd)
 
 /* As child_start, but returns only after it has logged all that the child writes to stderr. The pipe becomes stderr
  * before the fork: in the child libuv closes two descriptors by number, and a backup job has reused those numbers. */
-static pid_t start_and_log(const struct child_options *options)
+static pid_t start_and_log(const char *name, const struct child_options *options)
 {
     int ends[2];
     if (pipe2(ends, O_CLOEXEC) != 0) {
@@ -76,7 +107,7 @@ static pid_t start_and_log(const struct child_options *options)
         close(own);
     }
     close(ends[1]);
-    log_lines(options->arguments[0], ends[0]);
+    log_lines(name, ends[0]);
     errno = error;
     return child;
 }
@@ -98,7 +129,8 @@ static int check_status(const char *name, int status, char error[static BACKUP_E
 int pg_program_run(const char *const *arguments, PGconn *connection,
                    char error[static BACKUP_ERROR_SIZE])
 {
-    const char *all[PG_PROGRAM_ARGUMENTS_MAX + 2] = {arguments[0]};
+    char path[PATH_MAX];
+    const char *all[PG_PROGRAM_ARGUMENTS_MAX + 2] = {host_paths_postgres(arguments[0], path)};
     size_t count = 1;
     struct text dbname = TEXT_INIT;
     if (connection != NULL) {
@@ -115,7 +147,7 @@ int pg_program_run(const char *const *arguments, PGconn *connection,
         .parent_death_signal = SIGKILL,
         .arguments = all,
     };
-    pid_t child = log_is_service() ? start_and_log(&options) : child_start(&options);
+    pid_t child = log_is_service() ? start_and_log(arguments[0], &options) : child_start(&options);
     int rv = check_status(arguments[0], child_wait(child), error);
     text_close(&dbname);
     return rv;

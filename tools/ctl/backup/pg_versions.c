@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/config/host_paths.h"
 #include "base/text.h"
 #include "tools/ctl/core/child.h"
 
@@ -39,7 +40,8 @@ static long read_dump_version(int fd)
 
 static long read_program_version(void)
 {
-    const char *const arguments[] = {"pg_restore", "--version", NULL};
+    char path[PATH_MAX];
+    const char *const arguments[] = {host_paths_postgres("pg_restore", path), "--version", NULL};
     const struct child_options options = {.arguments = arguments};
     struct text output = TEXT_INIT;
     struct text errors = TEXT_INIT;

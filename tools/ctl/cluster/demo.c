@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "base/file.h"
 #include "tools/ctl/core/child.h"
 #include "tools/ctl/core/ctl.h"
@@ -28,12 +29,15 @@ static enum ctl_exit ask(json_t *request, json_t **answer)
         ctl_say("%s is missing: the holdfast installation is incomplete", path);
         return CTL_FAILURE;
     }
-    const char *arguments[] = {"/usr/bin/python3", "-B", path, NULL};
+    const char *arguments[] = {host_paths_python(), "-B", path, NULL};
     struct child_options options = {.parent_death_signal = SIGTERM, .arguments = arguments};
     struct text output = TEXT_INIT;
     int status = child_run(&options, &output, NULL);
     if (status == CHILD_ERROR) {
         ctl_say("cannot run %s: %s", path, strerror(errno));
+    } else if (status == CHILD_CANNOT_EXECUTE) {
+        ctl_hint("install Python 3.9 or newer, which the demo needs");
+        status = CTL_FAILURE;
     }
     *answer = json_loads(text_cstring(&output), 0, NULL);
     text_close(&output);

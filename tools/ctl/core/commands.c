@@ -101,7 +101,7 @@ static const struct ctl_command demo_commands[] = {
     {"demo up", "start a local demo cluster",
      "Starts nodes, gateways, a relay, a backup and a private PostgreSQL server, and waits until\n"
      "the cluster accepts orders. The processes listen on free loopback ports; PostgreSQL uses\n"
-     "Debian's binaries and a Unix socket. All data is stored in --dir, and nothing outside\n"
+     "the host's binaries and a Unix socket. All data is stored in --dir, and nothing outside\n"
      "that directory is changed. If you run the command again, it starts only the processes\n"
      "that are not running.\n"
      "\n"

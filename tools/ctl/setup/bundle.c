@@ -262,7 +262,7 @@ static void explain_next(const struct setup *s)
 {
     const char *dir = s->uses_systemd ? "" : " --dir DIR";
     fprintf(stderr,
-            "\nInstall the package on each host, and run setup there with the host's bundle:\n");
+            "\nInstall holdfast on each host, and run setup there with the host's bundle:\n");
     for (size_t id = s->hosts_known + 1; id <= s->hosts_count; id++) {
         fprintf(stderr, "  ssh root@%s holdfastctl setup -%s --yes < %s\n",
                 shell_word(s->hosts[id - 1]), dir, bundle_name(id).text);

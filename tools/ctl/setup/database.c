@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/config/host_paths.h"
 #include "tools/ctl/check/checkup.h"
 #include "tools/ctl/postgres/postgres.h"
 #include "tools/ctl/setup/setup.h"
@@ -244,16 +245,18 @@ static void warn_of_other_pg_dump(PGconn *c)
 {
     static const char before[] = "(PostgreSQL) ";
     struct text output = TEXT_INIT;
-    const char *version = host_run(HOST_WORDS("pg_dump", "--version"), &output) == 0
+    char path[PATH_MAX];
+    const char *program = host_paths_postgres("pg_dump", path);
+    const char *version = host_run(HOST_WORDS(program, "--version"), &output) == 0
                               ? strstr(text_cstring(&output), before)
                               : NULL;
     long server = PQserverVersion(c) / 10000;
     long client = version != NULL ? strtol(version + strlen(before), NULL, 10) : 0;
     if (client < server) {
         ctl_say("warning: backing up PostgreSQL %ld requires pg_dump %ld", server, server);
-        ctl_hint("install postgresql-client-%ld; or back up PostgreSQL yourself and add "
-                 "--no-postgres to backup.conf",
-                 server);
+        ctl_hint("install the client programs of PostgreSQL %ld (Debian: postgresql-client-%ld); "
+                 "or back up PostgreSQL yourself and add --no-postgres to backup.conf",
+                 server, server);
     } else if (client > server) {
         ctl_say("warning: the server has PostgreSQL %ld, but this host has pg_dump %ld. To restore "
                 "the backup, you will need a server of version %ld or newer",

@@ -2,6 +2,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -357,6 +358,15 @@ static bool check_machine(const struct setup *s)
 
 bool preflight_system(const struct setup *s)
 {
+    for (const struct service *service = services; service < services + SERVICES; service++) {
+        if (getpwnam(service->user) == NULL) {
+            ctl_say("the user %s does not exist, so the Debian package is not installed",
+                    service->user);
+            ctl_hint("pass --dir DIR, then run holdfastctl serve DIR; or on Debian, as root: "
+                     "apt install ./holdfast_*.deb");
+            return false;
+        }
+    }
     if (geteuid() != 0) {
         const char *command = s->ctl->arguments.command->path;
         ctl_say("%s must run as root", command);
@@ -367,13 +377,6 @@ bool preflight_system(const struct setup *s)
         ctl_say("systemd is not running on this host");
         ctl_hint("pass --dir DIR, then run holdfastctl serve DIR");
         return false;
-    }
-    for (const struct service *service = services; service < services + SERVICES; service++) {
-        if (host_user(s, service->user) == NULL) {
-            ctl_say("the user %s does not exist, so the package is not installed", service->user);
-            ctl_hint("apt install ./holdfast_*.deb; to try holdfast without it, pass --dir DIR");
-            return false;
-        }
     }
     return true;
 }
