@@ -38,30 +38,78 @@ if get_option('fuzz')
   fuzz_untraced_args += '-fno-sanitize-coverage=trace-cmp'
 endif
 
-# Given parts, all from Debian packages (tools/setup installs them).
+# Every dependency of the programs is checked here, so that `meson setup` tells whether a machine can build holdfast.
+# docs/reference/dependencies.md lists them, and tests/tidy/dependencies.py compares that page with this file.
+if host_machine.system() != 'linux' or not cc.has_function('closefrom')
+  error('holdfast needs Linux with glibc 2.34 or newer')
+endif
+
+find_program('python3', version: '>=3.10')
+if get_option('tests')
+  find_program('python3', version: '>=3.11')
+endif
+esbuild = find_program('esbuild', version: '>=0.17')
+zopfli = find_program('zopfli')
+protoc_c = find_program('protoc-c', required: false)
+if not protoc_c.found() # Newer releases of protobuf-c are only a plug-in.
+  find_program('protoc-gen-c')
+  protoc_c = find_program('protoc')
+endif
+
 libuv = dependency('libuv', version: '>=1.44')
 libnghttp2 = dependency('libnghttp2', version: '>=1.52')
+liburing = dependency('liburing', version: '>=2.3')
+libsodium = dependency('libsodium', version: '>=1.0.18')
+libcrypto = dependency('libcrypto', version: '>=3.0')
+libssl = dependency('libssl', version: '>=3.0')
+libxxhash = dependency('libxxhash', version: '>=0.8')
+zlib = dependency('zlib', version: '>=1.2.11')
+libpq = dependency('libpq', version: '>=13')
+libprotobuf_c = dependency('libprotobuf-c', version: '>=1.4')
+libjansson = dependency('jansson', version: '>=2.14')
+libmicrohttpd = dependency('libmicrohttpd', version: '>=0.9.71')
+libcurl = dependency('libcurl', version: '>=7.85')
+libnats = dependency('libnats', version: '>=3.4')
+threads = dependency('threads')
+
+# These two may be installed without a file for pkg-config, so their headers are checked as well.
+liblmdb = dependency('lmdb', version: ['>=0.9', '<1.0'], required: false)
+if not liblmdb.found()
+  liblmdb = cc.find_library('lmdb', has_headers: 'lmdb.h')
+endif
+if cc.get_define('MDB_VERSION_MAJOR', prefix: '#include <lmdb.h>', dependencies: liblmdb) != '0'
+  error('holdfast needs LMDB 0.9. LMDB 1.0 has another file format, and cannot read existing checkpoints.')
+endif
+# Only raft_step() is used, so the linker never takes the objects of libraft that need libuv and lz4.
+libraft = dependency('raft', version: '==0.22.1', static: true, required: false)
+if not libraft.found()
+  libraft = cc.find_library('raft', static: true, has_headers: 'raft.h')
+endif
+if not cc.compiles('#include <raft.h>\n_Static_assert(RAFT_VERSION_NUMBER == 2201 && sizeof(struct raft) == 992, "");',
+                   dependencies: libraft, name: 'libraft 0.22.1')
+  error('holdfast needs exactly libraft 0.22.1, for a 64-bit processor and with its default options: see raft/README.md')
+endif
+
+# Debian 12 has only the C sources of llhttp, which gateway/meson.build then compiles.
+libllhttp = dependency('libllhttp', version: '>=8.1', required: not import('fs').exists('/usr/share/llhttp/llhttp.c'))
+llhttp_inc = declare_dependency(compile_args: ['-isystem', '/usr/share/include/llhttp'])
+if not libllhttp.found() and not cc.compiles(
+    '#include <llhttp.h>\n_Static_assert(LLHTTP_VERSION_MAJOR * 100 + LLHTTP_VERSION_MINOR >= 801, "");',
+    dependencies: llhttp_inc, name: 'llhttp 8.1')
+  error('holdfast needs llhttp 8.1 or newer')
+endif
+
+# Our headers include those of these libraries, so a file may need their folders without linking to them.
+foreach used : [libuv, libnghttp2, liburing, libsodium, libssl, libcrypto, libxxhash, zlib, libprotobuf_c, libjansson, liblmdb, libraft]
+  add_project_dependencies(used.partial_dependency(compile_args: true, includes: true), language: 'c')
+endforeach
+
 if cc.has_function('nghttp2_option_set_stream_reset_rate_limit', dependencies: libnghttp2) # 1.57, or backported
   libnghttp2 = declare_dependency(dependencies: libnghttp2, compile_args: '-DHAVE_NGHTTP2_RESET_LIMIT')
 endif
 if cc.has_function('nghttp2_option_set_max_continuations', dependencies: libnghttp2) # 1.61, or backported
   libnghttp2 = declare_dependency(dependencies: libnghttp2, compile_args: '-DHAVE_NGHTTP2_CONTINUATION_LIMIT')
 endif
-liburing = dependency('liburing', version: '>=2.3')
-libsodium = dependency('libsodium')
-libcrypto = dependency('libcrypto', version: '>=3.0')
-libssl = dependency('libssl', version: '>=3.0')
-libxxhash = dependency('libxxhash')
-zlib = dependency('zlib')
-# 1.0 writes another file format: a node would refuse the checkpoint that it wrote before.
-liblmdb = dependency('lmdb', version: '< 1.0', required: false)
-if not liblmdb.found()
-  error('LMDB 0.9 is missing (package liblmdb-dev). LMDB 1.0 is not taken: it cannot read checkpoints of 0.9.')
-endif
-libpq = dependency('libpq')
-libprotobuf_c = dependency('libprotobuf-c')
-libjansson = dependency('jansson')
-threads = dependency('threads')
 
 root_inc = include_directories('.')
 

@@ -1,9 +1,7 @@
 # llhttp: packaged as a library on Debian 13, as C sources on Debian 12 (node-llhttp). Its code is not
 # held to our warnings. Strict mode refuses more of what RFC 9112 allows to refuse.
-libllhttp = dependency('libllhttp', required: false)
 if not libllhttp.found()
   llhttp_dir = '/usr/share/llhttp'
-  llhttp_inc = declare_dependency(compile_args: ['-isystem', '/usr/share/include/llhttp'])
   llhttp_lib = static_library('llhttp', llhttp_dir / 'api.c', llhttp_dir / 'http.c', llhttp_dir / 'llhttp.c',
     dependencies: [llhttp_inc], override_options: ['warning_level=0', 'werror=false'],
     c_args: ['-w', '-DLLHTTP_STRICT_MODE=1'])
@@ -24,8 +22,8 @@ pages_c = custom_target('pages', output: 'page_files.c',
     'pages/sale/exchange.js', 'pages/sale/pause.js', 'pages/sale/watch.js', 'pages/sale/writes.js',
     'pages/sale/words/de.json', 'pages/sale/words/en.json', 'pages/sale/words/es.json', 'pages/sale/words/fr.json', 'pages/sale/words/zh.json',
     '../proto/problem/refusals.py'),
-  command: [import('python').find_installation('python3'), files('pages/pack.py'),
-    find_program('esbuild'), find_program('zopfli'), meson.current_source_dir() / 'pages', '@OUTPUT@'])
+  command: [find_program('python3'), files('pages/pack.py'),
+    esbuild, zopfli, meson.current_source_dir() / 'pages', '@OUTPUT@'])
 
 # Without what only the API needs: http/ links alone.
 gateway_http_deps = [base, proto, net, libuv, libllhttp, libnghttp2, liburing, libxxhash, libssl, libcrypto, libsodium]

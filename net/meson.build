@@ -25,7 +25,6 @@ net_lib = static_library('net',
 net = declare_dependency(link_with: net_lib, include_directories: root_inc, dependencies: net_deps)
 
 # Figures over HTTP: for nodes and relays. Whoever links it needs libmicrohttpd.
-libmicrohttpd = dependency('libmicrohttpd')
 status_http_dep = declare_dependency(
   link_with: static_library('status_http', 'status_http.c', implicit_include_directories: false,
     include_directories: root_inc, dependencies: [base, libuv, libmicrohttpd]),

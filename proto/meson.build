@@ -1,4 +1,3 @@
-protoc_c = find_program('protoc-c')
 node_pb = custom_target('node_pb', input: 'node/node.proto', output: ['node.pb-c.h', 'node.pb-c.c'],
   command: ['sh', '-c', '"$1" --c_out="$2" --proto_path="$3" "$4" && sed -i -e "1i #pragma GCC system_header" -e "s/(char [*])protobuf_c/(char *)(uintptr_t)protobuf_c/g" "$5"',
             'sh', protoc_c, '@OUTDIR@', meson.current_source_dir() / 'node', 'node.proto', '@OUTPUT0@'])

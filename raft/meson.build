@@ -1,9 +1,3 @@
-# The core: raft_step() of libraft, linked statically. Its objects that need libuv and lz4 (the old
-# face, which is not used here) are never pulled in by the linker; that it is exactly 0.22.1 is
-# asserted in driver.c, because memory ownership differs between versions.
-libraft = declare_dependency(
-  dependencies: [cc.find_library('raft', static: true, has_headers: 'raft.h')])
-
 raft_sources = files(
   'record.c', 'replica.c', 'replica_verify.c',
   'driver.c', 'driver_change.c', 'driver_checkpoint.c', 'driver_receive.c', 'driver_refill.c', 'driver_request.c', 'driver_send.c',

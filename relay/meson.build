@@ -1,6 +1,3 @@
-libcurl = dependency('libcurl')
-libnats = dependency('libnats')
-
 # What sends: also in holdfastctl, for `webhook test`.
 relay_sink_lib = static_library('relay_sink',
   'cloudevent.c',

@@ -1,4 +1,4 @@
-cmocka = dependency('cmocka')
+cmocka = dependency('cmocka', version: '>=1.1.5')
 
 subdir('support')
 subdir('generator')

@@ -21,6 +21,9 @@ test('operations-finds', python, args: [files('test_operations.py')], suite: 'li
 test('manual', python, args: [files('manual.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 test('manual-finds', python, args: [files('test_manual.py')], suite: 'lint')
 test('site', python, args: [files('site_output.py')], suite: 'lint', timeout: 300)
+# The page of dependencies agrees with the Meson files, and the installed Python keeps to its oldest version.
+test('dependencies', python, args: [files('dependencies.py'), meson.project_source_root()], suite: 'tidy')
+test('dependencies-finds', python, args: [files('test_dependencies.py')], suite: 'lint')
 # The programs know every HOLDFAST_ variable, so that they warn only of others.
 test('variables', python, args: [files('variables.py'), meson.project_source_root()], suite: 'tidy', timeout: 120)
 test('variables-finds', python, args: [files('test_variables.py')], suite: 'lint')

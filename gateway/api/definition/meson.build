@@ -6,6 +6,6 @@ api_files = custom_target('api', output: ['route_handlers.h', 'routes.c', 'opena
   depends: sale_option_rows,
   depend_files: files('events.py', 'kinds.py', 'parameters.py', 'route_docs.py', 'routes.py', 'sale_options.py', 'schemas.py', 'states.py',
                       '../../../proto/problem/refusals.py'),
-  command: [import('python').find_installation('python3'), files('write_api.py'), meson.project_version(), '@OUTDIR@'],
+  command: [find_program('python3'), files('write_api.py'), meson.project_version(), '@OUTDIR@'],
   env: {'PYTHONPATH': meson.project_source_root() / 'proto/problem', 'PYTHONDONTWRITEBYTECODE': '1',
         'SALE_OPTIONS': sale_option_rows.full_path()})
