@@ -1,10 +1,12 @@
 # Runs .ci/run on Debian 12, whose linters define what the stage lint accepts.
+# For a tag, it then builds the Debian packages, the archive and the images, and keeps them as artifacts of the run.
 # This file passes actionlint, but has not run on GitHub.
 name: CI
 
 on:
   push:
     branches: [main]
+    tags: ['**']
   pull_request:
 
 permissions:
@@ -50,3 +52,60 @@ jobs:
         with:
           name: test-logs
           path: build-*/meson-logs/*.txt
+
+  packages:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    strategy:
+      matrix:
+        debian: [12, 13]
+    container: debian:${{ matrix.debian }}
+    env:
+      LANG: C.UTF-8
+    steps:
+      - name: Install Git
+        run: |
+          apt-get update -q
+          apt-get install -y -q --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: tools/package --yes
+      - uses: actions/upload-artifact@v6
+        with:
+          name: debian-${{ matrix.debian }}
+          path: holdfast*.deb
+          if-no-files-found: error
+      # An archive from Debian 13 would need a newer glibc.
+      - if: matrix.debian == 12
+        run: tools/package --archive --yes
+      - if: matrix.debian == 12
+        uses: actions/upload-artifact@v6
+        with:
+          name: archive
+          path: holdfast-*.tar.gz
+          if-no-files-found: error
+
+  images:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Build the images
+        run: |
+          docker build -f packaging/container/Containerfile -t holdfast .
+          docker build -f packaging/container/Containerfile.checkout -t holdfast-checkout .
+          docker run --rm holdfast holdfastctl version
+          docker save -o holdfast-images.tar holdfast holdfast-checkout
+      - uses: actions/upload-artifact@v6
+        with:
+          name: images
+          path: holdfast-images.tar
+          if-no-files-found: error

@@ -2,3 +2,4 @@
 foreach folder : ['cluster', 'postgres', 'gateway', 'shop', 'ctl', 'browser', 'https', 'upgrade', 'setup', 'chaos', 'containers', 'year']
   subdir(folder)
 endforeach
+subdir('archive')

@@ -15,7 +15,7 @@ import urllib.parse
 import harness  # noqa: F401
 import hosts
 from built_package import ROOT, run_with_package
-from installation import upkeep
+from installation import notices, upkeep
 from installation.pebble import start_pebble
 from installation.shop import expect
 from page_reader import NODES, Reader, blocks
@@ -225,6 +225,9 @@ def test(folder, package):
 def pack(folder):
     expect("\ntools/package --yes\nintegrations/pack\n" in section("1. Build the packages")[0][3], "step 1 has other commands")
     subprocess.run([ROOT / "integrations/pack"], cwd=folder, check=True)
+    subprocess.run(["npm", "pack", "--ignore-scripts", "--silent", ROOT / "integrations/vendure"], cwd=folder, check=True)
+    for name in ("client", "checkout", "vendure"):
+        notices.check_npm_package(next(folder.glob(f"holdfast-{name}-*.tgz")))
 
 
 if __name__ == "__main__":

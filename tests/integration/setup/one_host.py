@@ -10,7 +10,7 @@ import sys
 
 import harness  # noqa: F401
 from built_package import ROOT, run_with_package
-from installation import disaster, upkeep
+from installation import disaster, notices, upkeep
 from installation.shop import Shop, expect
 from page_reader import NODES, Reader
 
@@ -26,6 +26,7 @@ def install(folder, package):
 
 
 def test_installation(folder, package):
+    notices.check_debian_packages(package)
     upkeep.check_new(*install(folder, package))
 
 
