@@ -1,4 +1,3 @@
-# tests/unit/engine builds them once more, with tables of its own
 engine_sources = files(
   'store/due_heap.c', 'store/hash.c', 'store/map.c', 'store/memory.c', 'store/rank_tree.c', 'store/table.c',
   'state/event_kind.c', 'state/index.c', 'state/layout.c', 'state/state.c', 'state/status.c', 'state/waiting.c',

@@ -1,8 +1,6 @@
 # bench
 # Tests run a moment of each, which says nothing about speed.
 benches = []
-benches += executable('wal_bench', 'wal_bench.c', dependencies: [raft_dep, libuv])
-benches += executable('link_bench', 'link_bench.c', dependencies: [net, libuv])
 # See tests/bench/persister_bench.c for its command line.
 benches += executable('persister_bench', 'persister_bench.c',
   dependencies: [storage_dep, pg_fixture, event_source, libuv])

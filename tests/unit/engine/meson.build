@@ -41,10 +41,6 @@ test('engine-footprint',
 test('engine-kept-events',
   executable('kept_events', 'kept_events.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 120)
-# The engine once more, with tables that no release has: what schema.h promises of a new row.
-test_tables = '-DENGINE_TEST_TABLES="tests/unit/engine/test_tables.h"'
 test('engine-side-tables',
-  executable('side_tables', 'side_tables.c', 'apply.c', 'block_store.c', engine_sources, c_args: test_tables,
-    include_directories: root_inc,
-    dependencies: [base, proto, cmocka, libxxhash.partial_dependency(compile_args: true, includes: true)]),
+  executable('side_tables', 'side_tables.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 60)

@@ -1,5 +1,4 @@
-/* Tables that come with a later format, on an engine that has some (test_tables.h): what schema.h
- * promises of a row. */
+/* What schema.h promises of a table that comes with a later format, shown on tables of format 2. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -77,6 +76,11 @@ static uint32_t place(struct world *w)
     return order_find(w->engine, r.order);
 }
 
+static uint32_t newest_event(const struct world *w)
+{
+    return (uint32_t)((engine_events_next(w->engine) - 1) % w->engine->root->events_max);
+}
+
 static void raise_format(struct world *w)
 {
     assert_int_equal(
@@ -111,14 +115,14 @@ static void test_fields_of_a_side_table(void **state)
     uint32_t first = place(&w), second = place(&w);
     uint64_t before = engine_digest(w.engine);
     raise_format(&w);
-    assert_int_equal(order_note_at(w.engine, first)->text, 0);
-    order_note_edit(w.engine, second)->text = 7;
+    assert_int_equal(order_payment_at(w.engine, first)->strike, 0);
+    order_payment_edit(w.engine, second)->strike = 7;
     assert_true(engine_digest(w.engine) != before);
     expect_sound(&w);
     for (int i = 0; i < 2; i++) { /* in order, then the other way round */
         restart(&w, i == 1);
-        assert_int_equal(order_note_at(w.engine, first)->text, 0);
-        assert_int_equal(order_note_at(w.engine, second)->text, 7);
+        assert_int_equal(order_payment_at(w.engine, first)->strike, 0);
+        assert_int_equal(order_payment_at(w.engine, second)->strike, 7);
         expect_sound(&w);
     }
     end(&w);
@@ -134,10 +138,9 @@ static void test_a_free_record_has_nothing_beside_it(void **state)
         begin(w);
         raise_format(w);
         uint32_t slot = place(w);
-        uint64_t event = engine_events_next(w->engine) - 1;
         if (w == &with) {
-            order_note_edit(w->engine, slot)->text = 7;
-            event_note_edit(w->engine, (uint32_t)(event % w->engine->root->events_max))->text = 8;
+            order_payment_edit(w->engine, slot)->strike = 7;
+            event_details_edit(w->engine, newest_event(w))->pay_by_ms = 8;
             restart(w, false);
         }
         w->time_ms = 5000; /* expired, and its sale is over */
@@ -148,12 +151,12 @@ static void test_a_free_record_has_nothing_beside_it(void **state)
         w->time_ms = 9000;
         raise_format(w);
         assert_int_equal(slab_live(w->engine, TABLE_ORDER), 0);
-        assert_int_equal(order_note_at(w->engine, slot)->text, 0);
+        assert_int_equal(order_payment_at(w->engine, slot)->strike, 0);
         expect_sound(w);
     }
     assert_true(engine_digest(with.engine) == engine_digest(without.engine));
     restart(&with, false);
-    assert_int_equal(with.store.blocks[TABLE_ORDER_NOTE][0].size, 0); /* not in a checkpoint */
+    assert_int_equal(with.store.blocks[TABLE_ORDER_PAYMENT][0].size, 0); /* not in a checkpoint */
     end(&with);
     end(&without);
 }
@@ -164,15 +167,18 @@ static void test_a_table_with_slots_of_its_own(void **state)
     struct world w;
     begin(&w);
     raise_format(&w);
-    uint32_t a = slab_take(w.engine, TABLE_ENTRY), b = slab_take(w.engine, TABLE_ENTRY);
-    entry_edit(w.engine, a)->id = 1;
-    entry_edit(w.engine, b)->id = 2;
-    slab_give(w.engine, TABLE_ENTRY, a);
+    uint32_t a = slab_take(w.engine, TABLE_PAYMENT_NOTE),
+             b = slab_take(w.engine, TABLE_PAYMENT_NOTE);
+    payment_note_edit(w.engine, a)->size = 1;
+    payment_note_edit(w.engine, b)->size = 2;
+    place(&w);
+    event_payment_edit(w.engine, newest_event(&w))->note = b; /* Every note needs an owner. */
+    slab_give(w.engine, TABLE_PAYMENT_NOTE, a);
     restart(&w, true);
-    assert_int_equal(slab_live(w.engine, TABLE_ENTRY), 1);
-    assert_int_equal(entry_at(w.engine, b)->id, 2);
+    assert_int_equal(slab_live(w.engine, TABLE_PAYMENT_NOTE), 1);
+    assert_int_equal(payment_note_at(w.engine, b)->size, 2);
     expect_sound(&w);
-    assert_int_equal(slab_take(w.engine, TABLE_ENTRY), a);
+    assert_int_equal(slab_take(w.engine, TABLE_PAYMENT_NOTE), a);
     end(&w);
 }
 
@@ -185,10 +191,10 @@ static void test_nothing_of_it_before_its_format(void **state)
     uint32_t slot = place(&w);
     expect_sound(&w);
     assert_false(format_in_force(w.engine, 2));
-    order_note_edit(w.engine, slot)->text = 7; /* a rule that forgot to ask */
+    order_payment_edit(w.engine, slot)->strike = 7; /* a rule that forgot to ask */
     (void)engine_digest(w.engine);
     assert_int_equal(engine_check(w.engine, text, sizeof text), 1);
-    assert_string_equal(text, "table 65 is in use, and format 2 is not in force");
+    assert_string_equal(text, "table 26 is in use, and format 2 is not in force");
     end(&w);
 }
 
@@ -204,7 +210,7 @@ static void test_a_record_beside_a_free_one_is_found(void **state)
     expect_sound(&w);
     slot = slab_take(w.engine, TABLE_ORDER);
     slab_give(w.engine, TABLE_ORDER, slot);
-    order_note_edit(w.engine, slot)->text = 7;
+    order_payment_edit(w.engine, slot)->strike = 7;
     assert_int_equal(engine_check(w.engine, text, sizeof text), 1);
     end(&w);
 }
