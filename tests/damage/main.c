@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "tests/damage/damage.h"
+#include "tests/unit/scratch.h"
 
 #define JOBS_MAX 16
 
@@ -175,9 +176,8 @@ int main(int argc, char **argv)
                                             {"quiet", no_argument, NULL, 'q'},
                                             {"keep", no_argument, NULL, 'k'},
                                             {NULL, 0, NULL, 0}};
-    struct stat st;
     struct run r = {.seed = 1, .count = 300, .jobs = 2};
-    const char *directory = stat("/dev/shm", &st) == 0 ? "/dev/shm" : "/tmp";
+    const char *directory = scratch_parent();
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;) {
         switch (option) {
         case 's':

@@ -5,22 +5,18 @@
     clock.set(wall=3600000)                           # ms; while the process runs
     clock.set(monotonic_ppm=10000)                    # what is not named stays
 """
-import os
 import pathlib
 import time
+
+from faultio import preload
 
 
 class FaultClock:
     def __init__(self, library, directory, name="clock", keep=False):
         """keep: what the file says stays."""
-        library = pathlib.Path(library).resolve()
-        assert library.exists(), f"{library} is not built"
         self.control = pathlib.Path(directory).resolve() / (name + ".clock")
         self.words = {"wall": 0, "suspended": 0, "wall_ppm": 0, "monotonic_ppm": 0, "files": 0}
-        self.environment = {
-            "LD_PRELOAD": str(library), "FAULTCLOCK_CONTROL": str(self.control),
-            # A sanitizer's run time would insist on being loaded first.
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        self.environment = {**preload(library), "FAULTCLOCK_CONTROL": str(self.control)}
         if not (keep and self.control.exists()):
             self.set()
 

@@ -11,17 +11,25 @@ import pathlib
 import time
 
 
+def preload(library):
+    """The environment that loads this library into a process."""
+    library = pathlib.Path(library).resolve()
+    assert library.exists(), f"{library} is not built"
+    # A sanitizer's run time would insist on being loaded first.
+    environment = {"LD_PRELOAD": str(library), "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    if " " in str(library):  # The loader splits LD_PRELOAD at spaces, but not its search path.
+        folders = filter(None, [str(library.parent), os.environ.get("LD_LIBRARY_PATH")])
+        environment.update(LD_PRELOAD=library.name, LD_LIBRARY_PATH=":".join(folders))
+    return environment
+
+
 class Faults:
     def __init__(self, library, directory, name="faults", keep=False):
         """keep: rules that are there already stay."""
-        library = pathlib.Path(library).resolve()
-        assert library.exists(), f"{library} is not built"
+        self.library = library
         self.control = pathlib.Path(directory).resolve() / name
         self.hits_file = self.control.with_name(name + ".hits")
-        self.environment = {
-            "LD_PRELOAD": str(library), "FAULTIO_CONTROL": str(self.control),
-            # A sanitizer's run time would insist on being loaded first.
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        self.environment = {**preload(library), "FAULTIO_CONTROL": str(self.control)}
         if not (keep and self.control.exists()):
             self.clear()
 

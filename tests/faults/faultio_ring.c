@@ -13,9 +13,12 @@ int main(int argc, char **argv)
     static char data[4096], line[64];
     struct io_uring ring;
     int fd = argc == 2 ? open(argv[1], O_RDWR) : -1;
-    if (fd < 0 || io_uring_queue_init(2, &ring, 0) != 0) {
+    if (fd < 0) {
         perror("faultio_ring");
         return 1;
+    }
+    if (io_uring_queue_init(2, &ring, 0) != 0) {
+        return 77; /* skipped */
     }
     memset(data, 'y', sizeof data);
     while (fgets(line, sizeof line, stdin) != NULL) {

@@ -20,9 +20,15 @@ if not get_option('tests')
   subdir_done()
 endif
 
+# For all tests: the system's Python has the modules that tools/setup installs, unlike that of a version manager.
+system_python = find_program('/usr/bin/python3', version: '>=3.11', required: false)
+if not system_python.found()
+  system_python = find_program('python3')
+endif
+
 faultio_ring = executable('faultio_ring', 'faultio_ring.c', override_options: ['b_sanitize=none'], dependencies: liburing)
-test('faultio', find_program('/usr/bin/python3'),
+test('faultio', system_python,
   args: [files('test_faultio.py'), faultio.full_path(), faultio_ring.full_path()], depends: [faultio, faultio_ring], suite: 'unit', timeout: 120)
 
-test('faultclock', find_program('/usr/bin/python3'), args: [files('test_faultclock.py'), faultclock.full_path()],
+test('faultclock', system_python, args: [files('test_faultclock.py'), faultclock.full_path()],
   depends: faultclock, suite: 'unit', timeout: 60)

@@ -1,5 +1,6 @@
 """libfaultio.so does what its README says, on a process that opens, writes, syncs, reads and asks for space."""
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -48,7 +49,7 @@ signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 class Child:
-    def __init__(self, faults, path, program=("/usr/bin/python3", "-c", CHILD)):
+    def __init__(self, faults, path, program=(sys.executable, "-c", CHILD)):
         self.process = subprocess.Popen([*program, path], text=True, bufsize=1,
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, env={**faults.environment})
 
@@ -69,7 +70,9 @@ def expect(got, wanted):
 
 def main():
     with tempfile.TemporaryDirectory(prefix="holdfast-faultio-", dir="/var/tmp") as directory:
-        faults = Faults(sys.argv[1], directory)
+        spaced = pathlib.Path(directory, "a build")
+        spaced.mkdir()
+        faults = Faults(shutil.copy(sys.argv[1], spaced), directory)
         path = directory + "/data"
         open(path + ".a", "w").close()
         child = Child(faults, path)
@@ -83,6 +86,10 @@ def main():
 
 def ring(faults, path):
     """The same rules for a write by io_uring."""
+    if subprocess.run([sys.argv[2], path], stdin=subprocess.DEVNULL, check=False).returncode == 77:
+        print("SKIPPED: faults of writes through io_uring: the kernel does not offer it")
+        return
+
     def start():
         faults.clear()
         pathlib.Path(path).write_bytes(b"x" * 4096)
@@ -157,7 +164,7 @@ def run(faults, child, path):
 
     # Signals come at any time.
     faults.set("write */elsewhere errno=EIO")
-    subprocess.run(["/usr/bin/python3", "-c", INTERRUPTED], env={**faults.environment}, check=True, timeout=30)
+    subprocess.run([sys.executable, "-c", INTERRUPTED], env={**faults.environment}, check=True, timeout=30)
 
     # A rule with a mistake ends the process: no test may pass because nothing failed.
     faults.set("wirte *data errno=EIO")

@@ -214,8 +214,6 @@ def play(build: pathlib.Path, release: str) -> dict[str, list[dict]]:
     """Returns the result of each command, by output format."""
     with contextlib.ExitStack() as stack:
         postgres = stack.enter_context(PrivatePostgres())
-        if postgres.url is None:
-            sys.exit(77)
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hf-cli-"))).resolve()
         receiver = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Receiver))
         threading.Thread(target=receiver.serve_forever, daemon=True).start()

@@ -16,7 +16,6 @@ from check import HERE, Old, check_new_work
 sys.path.append(str(HERE.parent / "support"))
 from private_pg import PrivatePostgres  # noqa: E402
 
-SKIPPED = 77
 TABLES = """SELECT c.relname, string_agg(quote_ident(a.attname), ', ' ORDER BY a.attnum)
     FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
     WHERE c.relnamespace = 'holdfast'::regnamespace AND c.relkind IN ('r', 'p') AND NOT c.relispartition
@@ -74,9 +73,6 @@ def main() -> None:
     build = pathlib.Path(sys.argv[1])
     directories = [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("format*-*"))
     with PrivatePostgres() as server:
-        if server.url is None:
-            print("skipped: PostgreSQL is not installed")
-            raise SystemExit(SKIPPED)
         for directory in directories:
             if (directory / "database.sql.xz").exists():
                 check(build, server, directory)

@@ -216,9 +216,6 @@ def faults_of(name: str, old: dict, new: dict) -> list[str]:
 def check(build: pathlib.Path, golden: dict, formats: Sequence[str]) -> int:
     wrong = []
     with PrivatePostgres() as postgres:
-        if postgres.url is None:
-            print("skipped: PostgreSQL is not installed")
-            sys.exit(77)
         for data_format in formats:
             answers = play(build, postgres, "format" + data_format, data_format)
             for name, old in golden["answers"].items():

@@ -1,6 +1,6 @@
 # The deterministic simulator. See sim.h and README.md.
 sim_commit = vcs_tag(input: 'sim_commit.h.in', output: 'sim_commit.h', fallback: 'unknown',
-  command: ['git', 'describe', '--always', '--dirty', '--abbrev=12', '--exclude', '*'])
+  command: [meson.project_source_root() / 'tools/version', 'commit'])
 sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../server/group/persist_driver.c', '../../server/group/persist_loss.c', '../../server/start/founding_rule.c'),
   'sim_main.c', 'sim_world.c', 'sim_node.c', 'sim_install.c', 'sim_json.c', 'sim_network.c', 'sim_clock.c', 'sim_clients.c', 'sim_faults.c',
   'sim_reign.c', 'sim_founding.c', 'sim_campaign.c', 'sim_check.c', 'sim_disk.c', 'sim_log.c', 'machine_chain.c', 'machine_engine.c',
@@ -71,5 +71,5 @@ foreach guard : [['watermark', 'check_moved', 20], ['commit', '', 20],
       '--expect-violation', '--expect-check', guard[1], '--quiet'])
 endforeach
 # A failing run becomes smaller, what is printed replays it, and a violation shows its last lines.
-test('sim shrink', find_program('/usr/bin/python3'), args: [files('shrink_test.py'), sim], suite: 'faults',
+test('sim shrink', system_python, args: [files('shrink_test.py'), sim], suite: 'faults',
   timeout: 400)

@@ -24,6 +24,7 @@ import harness
 from clients.times import at
 from cluster import Cluster
 from processes import free_port
+from skips import require_program
 
 PATIENCE_S = 60
 PHONE, DESKTOP = (390, 664), (1280, 800)
@@ -217,7 +218,7 @@ def visit(driver, stage, sale, user=None, size=PHONE, query="", *, sees):
 def browser(language="en-GB", font_px=16, scripts=True):
     """A Chromium that reaches nothing but this machine. Each page has a wrong clock. font_px: what its owner has set."""
     options = Options()
-    options.binary_location = "/usr/bin/chromium"
+    options.binary_location = require_program("chromium")
     for flag in ("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--disable-gpu", "--no-first-run",
                  "--disable-background-networking", "--disable-component-update", "--disable-sync", "--hide-scrollbars",
                  "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):
@@ -225,7 +226,7 @@ def browser(language="en-GB", font_px=16, scripts=True):
     options.add_experimental_option("prefs", {"intl.accept_languages": language, "webkit.webprefs.default_font_size": font_px,
                                               "profile.managed_default_content_settings.javascript": 1 if scripts else 2})
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver", port=free_port()), options=options)
+    driver = webdriver.Chrome(service=Service(require_program("chromedriver"), port=free_port()), options=options)
     driver.set_script_timeout(2 * PATIENCE_S)
     driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WRONG_CLOCK + NOTE_STATES})
     try:

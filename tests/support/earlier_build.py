@@ -21,6 +21,8 @@ OPTIONS = ["-Doptimization=1", "-Ddebug=false", *(["-Dwerror=false"] if platform
 
 
 def is_known(commit: str) -> bool:
+    if not shutil.which("git") or not (SOURCE / ".git").exists():
+        return False
     return subprocess.run(["git", "-C", SOURCE, "cat-file", "-e", commit + "^{commit}"], capture_output=True,
                           check=False).returncode == 0
 

@@ -54,6 +54,9 @@ def run_cases(cases: Mapping[str, Callable[..., object]], *shared: object, names
             with contextlib.ExitStack() as stack:
                 own = [stack.enter_context(fixture(name))] if fixture else []
                 cases[name](*shared, *own)
+        except unittest.SkipTest:
+            print(f"SKIPPED: {name}", flush=True)
+            continue
         except Exception:
             traceback.print_exc(file=sys.stdout)
             failed.append(name)

@@ -2,7 +2,6 @@
 import json
 import pathlib
 import re
-import shutil
 import signal
 import socket
 import ssl
@@ -10,6 +9,7 @@ import sys
 import tempfile
 
 from processes import PATIENCE_S, Process, free_port
+from skips import require_program
 
 PROXY = str(pathlib.Path(__file__).parents[2] / "tools/chaos/proxy.py")
 
@@ -61,7 +61,7 @@ class NatsServer:
     def __init__(self, token="", tls=(), users=None):
         self.token, self.tls, self.user = token, tls, "admin" if users else ""
         self.proxy = None
-        program = shutil.which("nats-server") or "/usr/sbin/nats-server"
+        program = require_program("nats-server")
         self.dir = tempfile.TemporaryDirectory(prefix="holdfast-nats.")  # pylint: disable=consider-using-with
         self.port = free_port()
         self.url = f"nats://127.0.0.1:{self.port}"

@@ -11,10 +11,9 @@ Tests in other languages run this file. They create and remove DIR, a short path
     private_pg.py stop DIR
     private_pg.py crash DIR                      stops as if killed, so that the next start runs recovery
 
-Exit status 77 means that PostgreSQL is not installed. If HOLDFAST_INITDB names a data directory of `init`, new servers
+Exit status 77 means that PostgreSQL cannot run here. If HOLDFAST_INITDB names a data directory of `init`, new servers
 begin as copies of it.
 """
-import glob
 import os
 import shutil
 import subprocess
@@ -25,7 +24,7 @@ import harness  # noqa: F401
 import programs
 from holdfastctl import Holdfastctl, clean_environment
 from postgres_server import PostgresServer
-from skips import has_postgres, require_postgres
+from skips import require_postgres
 
 SCRIPT = os.path.abspath(__file__)
 SETTINGS = ("max_connections=50", "shared_buffers=64MB")
@@ -46,7 +45,7 @@ def control(action, directory, *settings):
 
 def program(name):
     """psql, pg_dump. What PATH has is a wrapper in Perl."""
-    return ([name] + sorted(glob.glob(f"/usr/lib/postgresql/*/bin/{name}")))[-1]
+    return shutil.which(name, path=programs.postgres()) or name
 
 
 def psql(url, statement, timeout=60):
@@ -58,7 +57,7 @@ def psql(url, statement, timeout=60):
 
 
 class PrivatePostgres:
-    """url is None where PostgreSQL is not installed. settings: "wal_level=logical" and so on."""
+    """The case is skipped where PostgreSQL cannot run. settings: "wal_level=logical" and so on."""
 
     def __init__(self, *settings):
         self.settings = settings
@@ -67,22 +66,20 @@ class PrivatePostgres:
         """What is to be done in the new directory before the first start."""
 
     def __enter__(self):
+        require_postgres()
         self.dir = tempfile.mkdtemp(prefix="hf-pg-", dir="/tmp")  # the path of a socket is short
         os.chmod(self.dir, 0o711)
-        self.url = None
+        self.url = f"host={self.dir} user=postgres dbname=postgres"
         try:
-            if has_postgres():
-                self.prepare()
-                self.run("start")
-                self.url = f"host={self.dir} user=postgres dbname=postgres"
+            self.prepare()
+            self.run("start")
         except BaseException:
             self.__exit__()
             raise
         return self
 
     def __exit__(self, *_):
-        if has_postgres():
-            PostgresServer(self.dir).shut_down(check=False)  # The test may have stopped it.
+        PostgresServer(self.dir).shut_down(check=False)  # The test may have stopped it.
         shutil.rmtree(self.dir, ignore_errors=True)
 
     def run(self, action):

@@ -1,17 +1,32 @@
-"""How a test finds and reports what it cannot run. The test runner counts both forms, and CI accepts neither."""
+"""How a test finds and reports what it cannot run. The test runner counts every form, and .ci/run accepts none."""
 import functools
-import glob
+import importlib.util
+import os
 import pathlib
+import pwd
+import shutil
 import subprocess
 import sys
+import unittest
 from typing import NoReturn
 
+import harness  # noqa: F401
+import programs
 from own_mounts import unshare_mounts
 
 EXIT_SKIPPED = 77
 NO_NETWORK = "a network namespace needs root with CAP_SYS_ADMIN and CAP_NET_ADMIN, and ip"
 NO_NAMESPACES = "namespaces need root with CAP_SYS_ADMIN and CAP_NET_ADMIN, and ip"
 CAP_NET_RAW = 13
+
+
+class Skipped(SystemExit, unittest.SkipTest):
+    """The harness and unittest continue with the next case. Outside a case, it ends the script as skipped."""
+
+
+def skip_case(why: str) -> NoReturn:
+    print(f"\nSKIPPED: {why}", flush=True)
+    raise Skipped(EXIT_SKIPPED)
 
 
 def skip_part(what: str, why: str) -> None:
@@ -24,13 +39,24 @@ def skip_all(why: str) -> NoReturn:
     sys.exit(EXIT_SKIPPED)
 
 
-def has_postgres() -> bool:
-    return bool(glob.glob("/usr/lib/postgresql/*/bin/initdb"))
+def require_program(name: str) -> str:
+    """Returns its path. Only root has /usr/sbin in its PATH."""
+    return shutil.which(name) or shutil.which(name, path="/usr/sbin") or skip_case(f"{name} is not installed")
+
+
+def require_module(name: str) -> None:
+    if not importlib.util.find_spec(name):
+        skip_case(f"the Python module {name} is not installed")
 
 
 def require_postgres() -> None:
-    if not has_postgres():
-        skip_all("PostgreSQL is not installed")
+    try:
+        programs.postgres()
+        pwd.getpwuid(os.geteuid())
+    except FileNotFoundError as missing:
+        skip_case(str(missing))
+    except KeyError:
+        skip_case(f"PostgreSQL needs an entry for the user ID {os.geteuid()} in /etc/passwd")
 
 
 def has_capability(number: int) -> bool:
@@ -41,6 +67,8 @@ def has_capability(number: int) -> bool:
 @functools.cache
 def _can_unshare(*words: str) -> bool:
     """Being root is not enough: a container withholds capabilities and filters system calls."""
+    if not shutil.which("unshare"):
+        return False
     return subprocess.run(["unshare", *words], capture_output=True, check=False).returncode == 0
 
 

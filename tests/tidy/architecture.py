@@ -8,8 +8,9 @@ import collections
 import functools
 import pathlib
 import re
-import subprocess
 import sys
+
+from source_files import source_files
 
 # Who may include whom: docs/internals/architecture.md, "Layers". A folder may always include itself.
 MAY_INCLUDE = {
@@ -64,12 +65,6 @@ FOLDER_SOURCES_MAX = 40
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^">]+)[">]')
 HALF_MERGED = re.compile(r"<{7} |>{7} ")
 LINK = re.compile(r"\[[^\]]*\]\(([^)\s]+)\)")
-
-
-def tracked(root):
-    out = subprocess.run(["git", "-C", str(root), "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-                         capture_output=True, check=True)
-    return [pathlib.Path(p.decode()) for p in out.stdout.split(b"\0") if p and (root / p.decode()).exists()]
 
 
 def includes_inside(path, header):
@@ -187,7 +182,7 @@ def named_functions(root, files):
 
 def main():
     root = pathlib.Path(sys.argv[1]).resolve()
-    files = tracked(root)
+    files = source_files(root)
     findings = [*includes(root, files), *readmes(root, files), *links(root, files),
                 *named_functions(root, files), *half_merged(root, files), *prefetches(root, files), *folder_sizes(files)]
     print("\n".join(findings) or f"{len(files)} files, no finding")

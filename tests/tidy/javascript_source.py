@@ -11,6 +11,8 @@ import re
 import subprocess
 import sys
 
+from source_files import source_files
+
 SKIPPED = 77
 SUFFIXES = ("js", "mjs", "cjs", "ts", "mts", "cts")
 TEST = re.compile(r"(^|/)tests?/|\.test\.\w+$")
@@ -27,9 +29,7 @@ def main() -> int:
     if not programs.exists():
         print("SKIPPED: ESLint is not installed; tools/test --stage lint installs it")
         return SKIPPED
-    listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", *(f"*.{s}" for s in SUFFIXES),
-                             ":!integrations"], cwd=top, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
-    present = {name for name in listed if (top / name).exists()}
+    present = {str(path) for path in source_files(top) if path.suffix[1:] in SUFFIXES and path.parts[0] != "integrations"}
     older = set((top / "tests/tidy/javascript_older.txt").read_text(encoding="utf-8").split())
     findings = "".join(f"tests/tidy/javascript_older.txt: {name} is gone\n" for name in sorted(older - present))
     new = sorted(present - older)

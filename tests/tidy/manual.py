@@ -9,7 +9,8 @@ import re
 import sys
 from collections.abc import Iterator
 
-from architecture import anchors, tracked
+from architecture import anchors
+from source_files import source_files
 
 # These hold what earlier releases wrote, or made-up trees for the tests of these checks. The text of the SQL functions is
 # compared with that in every database, so their comments name ADRs by the path that they had when they were released.
@@ -131,7 +132,7 @@ def format_rules(root: pathlib.Path) -> Iterator[str]:
 
 def main() -> int:
     root = pathlib.Path(sys.argv[1]).resolve()
-    files = tracked(root)
+    files = source_files(root)
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
                 *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages),

@@ -2,6 +2,7 @@
 python = find_program('python3')
 test('architecture', python, args: [files('architecture.py'), meson.project_source_root()], suite: 'tidy')
 test('architecture-finds', python, args: [files('test_architecture.py')], suite: 'lint', timeout: 300)
+test('source-files', python, args: [files('test_source_files.py')], suite: 'tidy')
 # Another version would lay out some lines otherwise: this is Debian 12's.
 test('format', needs, suite: 'lint', timeout: 300,
   args: ['clang-format-14', '--', python.full_path(), files('format.py'), 'clang-format-14', meson.project_source_root()])

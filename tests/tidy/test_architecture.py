@@ -37,7 +37,6 @@ CASES = [
 def run(files):
     with tempfile.TemporaryDirectory() as name:
         root = pathlib.Path(name)
-        subprocess.run(["git", "init", "-q", name], check=True)
         for path, text in {**{f"{p.split('/')[0]}/README.md": "# x\n" for p in files}, **files}.items():
             if text is not None:
                 (root / path).parent.mkdir(parents=True, exist_ok=True)

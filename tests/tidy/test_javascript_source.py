@@ -34,7 +34,6 @@ def check(top, files):
 
 def main():
     with tempfile.TemporaryDirectory() as name:
-        subprocess.run(["git", "init", "-q", name], check=True)
         good = check(pathlib.Path(name), GOOD)
         print(good.stdout + good.stderr)
         if good.returncode != 0:

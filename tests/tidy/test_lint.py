@@ -23,6 +23,7 @@ TREE = {
     "new.h": FAULT,
     "tests/new.c": FAULT,
     "tests/tidy/c_older.txt": "older.c\n",
+    "tests/tidy/source_files.py": (ROOT / "tests/tidy/source_files.py").read_text(),
     "tools/lint": re.sub(r"^SLICE = \(.*?\)", "SLICE = ()", (ROOT / "tools/lint").read_text(), flags=re.M | re.S),
 }
 
@@ -31,7 +32,6 @@ def findings(tree, cache):
     """Lints a new checkout with these files, and returns the names of those in which it found the fault."""
     with tempfile.TemporaryDirectory() as name:
         top = pathlib.Path(name)
-        subprocess.run(["git", "init", "-q", name], check=True)
         shutil.copy(ROOT / ".clang-tidy", top)
         for path, text in tree.items():
             (top / path).parent.mkdir(parents=True, exist_ok=True)
@@ -41,14 +41,16 @@ def findings(tree, cache):
     found = set(re.findall(r"(\w+\.[ch]):\d+:\d+: error: .*cert-err34-c", done.stdout))
     print(done.stdout + done.stderr)
     assert done.returncode == 1 and f"findings in {len(found)} " in done.stdout
-    return found
+    return found | ({"cppcheck"} if "findings by cppcheck" in done.stdout else set())
 
 
 def main():
     with tempfile.TemporaryDirectory() as cache:
         assert findings(TREE, cache) == {"new.c", "new.h"}
-        assert os.listdir(f"{cache}/holdfast/lint") == ["good.c"]
-        assert findings({**TREE, "good.c": FAULT}, cache) == {"good.c", "new.c", "new.h"}
+        assert sorted(os.listdir(f"{cache}/holdfast/lint")) == ["good.c", "good.h"]
+        spoiled = {**TREE, "good.c": FAULT + "int beyond(void) { int a[1] = {0}; return a[1]; }\n", "good.h": FAULT}
+        for _ in range(2):  # A finding is reported again.
+            assert findings(spoiled, cache) == {"good.c", "good.h", "new.c", "new.h", "cppcheck"}
 
 
 if __name__ == "__main__":

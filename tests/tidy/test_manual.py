@@ -42,7 +42,6 @@ CASES = [
 
 def run(files):
     with tempfile.TemporaryDirectory() as name:
-        subprocess.run(["git", "init", "-q", name], check=True)
         for path, text in files.items():
             pathlib.Path(name, path).parent.mkdir(parents=True, exist_ok=True)
             pathlib.Path(name, path).write_text(text + "\n")

@@ -7,16 +7,27 @@
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/check.h"
 
 #define SCRATCH_SIZE 64
+#define SCRATCH_ROOM (512ul << 20)
+
+/* A container's /dev/shm has only 64 MB, which PostgreSQL needs too. */
+static inline const char *scratch_parent(void)
+{
+    struct statvfs memory;
+    if (access("/dev/shm", W_OK) != 0 || statvfs("/dev/shm", &memory) != 0) {
+        return "/tmp";
+    }
+    return memory.f_bavail * memory.f_frsize >= SCRATCH_ROOM ? "/dev/shm" : "/tmp";
+}
 
 static inline void scratch_create(char directory[static SCRATCH_SIZE], const char *name)
 {
-    const char *where = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
-    int n = snprintf(directory, SCRATCH_SIZE, "%s/holdfast-%s-XXXXXX", where, name);
+    int n = snprintf(directory, SCRATCH_SIZE, "%s/holdfast-%s-XXXXXX", scratch_parent(), name);
     CHECK(n > 0 && n < SCRATCH_SIZE);
     CHECK(mkdtemp(directory) != NULL);
 }

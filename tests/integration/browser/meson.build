@@ -1,5 +1,5 @@
 # Web pages of other origins, in a real browser. Python is Debian's, which has selenium.
-in_browser = ['chromium', 'chromedriver', '--', '/usr/bin/python3']
+in_browser = ['chromium', 'chromedriver', 'python3-selenium', '--', system_python.full_path()]
 test('gateway_browser', needs,
   args: [in_browser, files('gateway_browser.py'), holdfast_gateway, holdfastd],
   suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd])

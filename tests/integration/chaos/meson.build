@@ -3,14 +3,14 @@
 # The seed was chosen so that few runs take many of the ways that lead to a point (TRIGGERS).
 failpoints_build = get_option('failpoints') ? [meson.project_build_root()] : \
   [meson.project_build_root() + '-failpoints', '--make'] # beside it, for ccache
-test('failpoint-campaign', find_program('/usr/bin/python3'),
+test('failpoint-campaign', system_python,
   args: [files('failpoints.py'), failpoints_build, '--runs', '7', '--seed', '130'],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'faults', timeout: 600)
 
 # Every kind of fault of tools/chaos, and that nothing is left of it. One: tests/integration/chaos/chaos_faults.py build --kind pause
 foreach part : ['processes', 'workers', 'network', 'packets', 'disk', 'kernel-disk', 'damage', 'clock', 'postgres', 'failover',
                 'events', 'surroundings', 'failpoints', 'stands', 'leftovers']
-  test('chaos-' + part, find_program('/usr/bin/python3'),
+  test('chaos-' + part, system_python,
     args: [files('chaos_faults.py'), meson.project_build_root(), part],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock],
     suite: 'chaos', timeout: 300)
@@ -18,7 +18,7 @@ endforeach
 
 # The fault tool from its command line. One of them: tests/integration/chaos/chaos_cli.py build Runs.test_interrupted
 foreach part : ['ByHand', 'Runs', 'Many', 'SideBySide', 'Shrinking']
-  test('chaos-cli-' + part.to_lower(), find_program('/usr/bin/python3'),
+  test('chaos-cli-' + part.to_lower(), system_python,
     args: [files('chaos_cli.py'), meson.project_build_root(), part],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], priority: 1, suite: 'chaos', timeout: 600)
 endforeach
@@ -29,18 +29,18 @@ foreach incident, finds : {
   'all-disks-stall': true, 'log-collector-stuck': true, 'processes-throttled': false, 'warehouse-counts-in-the-rush': true,
   'carts-share-stock-with-drops': false}
   foreach old_release : finds ? [[], ['ebd44226']] : [[]]
-    test('-'.join(['chaos', incident] + old_release), find_program('/usr/bin/python3'),
+    test('-'.join(['chaos', incident] + old_release), system_python,
       args: [files('surroundings.py'), meson.project_build_root(), incident, old_release],
       depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], suite: 'chaos', timeout: 300)
   endforeach
 endforeach
 
 # A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.
-test('chaos-sample', find_program('/usr/bin/python3'), suite: 'faults', priority: 1, timeout: 900,
+test('chaos-sample', system_python, suite: 'faults', priority: 1, timeout: 900,
   args: [files('chaos_sample.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
 
 # The restore drill, with and without the archived log and PostgreSQL. More seeds: restore_drill.py build --seed 6 --count 40
-test('restore-drill', find_program('/usr/bin/python3'), suite: 'faults', priority: 1, timeout: 600,
+test('restore-drill', system_python, suite: 'faults', priority: 1, timeout: 600,
   args: [files('restore_drill.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])

@@ -129,8 +129,6 @@ class Monitored(unittest.TestCase):
 
     def test_postgres_is_away(self):
         with PrivatePostgres() as server:
-            if server.url is None:
-                self.skipTest("PostgreSQL is not installed")
             self.start("--postgres-url", server.migrated_database(BUILD))
             self.cluster.wait("all is well", lambda: self.status()[0] == 0)
             server.run("crash")

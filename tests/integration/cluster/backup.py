@@ -11,6 +11,7 @@ import os
 import pathlib
 import random
 import re
+import shlex
 import shutil
 import signal
 import stat
@@ -25,7 +26,6 @@ from clusters.unstarted import nodes
 from faultio import Faults
 from holdfastctl import FAILURE, REFUSED, UNREACHABLE, USAGE, clean_environment
 from private_pg import PrivatePostgres
-from skips import skip_part
 
 
 def order_ids(cluster, sale):
@@ -271,10 +271,7 @@ def place(cluster, key, user):
 def adopt(build):
     """A restored cluster and the database of the old one, which has seen more than the backup."""
     with PrivatePostgres() as database:
-        if database.url is None:
-            skip_part("adopting a database", "PostgreSQL is not installed")
-        else:
-            take_over(build, database)
+        take_over(build, database)
 
 
 def take_over(build, database):
@@ -396,7 +393,7 @@ def check_page_command(cluster, postgres_url):
     """The page's holdfastd takes the directory that was restored, with this node's names."""
     command = re.search(r"\$ (holdfastd .*?) --member 2=", PAGE, re.S)[1]
     node = cluster.node(1)
-    for theirs, ours in (("holdfastd ", f"{cluster.holdfastd} --check-config "), ("new-1", node.dir),
+    for theirs, ours in (("holdfastd ", f"{shlex.quote(str(cluster.holdfastd))} --check-config "), ("new-1", node.dir),
                          ("/etc/holdfast/root.key", cluster.link_keys.node_file),
                          ("1=one:7001/one:7101", node.member())):
         assert theirs in command, (theirs, command)

@@ -186,8 +186,6 @@ class Service(unittest.TestCase):
 
     def test_first_dump_waits_for_a_new_cluster(self):
         with PrivatePostgres() as database:
-            if database.url is None:
-                self.skipTest("PostgreSQL is not installed")
             url = ("--postgres-url", database.url)
             path = {"PATH": f"{os.path.dirname(program('pg_dump'))}:{os.environ['PATH']}"}
             c = Cluster(BUILD, nodes=1, gateway=False, node_options=(*url, "--shards", "1"))
@@ -209,8 +207,6 @@ class Service(unittest.TestCase):
         """The same cluster continues on the rebuilt database: docs/operations/backup-and-restore.md#restore-only-postgresql"""
         events_max = 32
         with PrivatePostgres() as database:
-            if database.url is None:
-                self.skipTest("PostgreSQL is not installed")
             url = ("--postgres-url", database.url)
             c = Cluster(BUILD, nodes=1, gateway=False, node_options=(*url, "--shards", "1", "--events-max", str(events_max)))
             c.ctl("migrate", "up", *url)
@@ -234,8 +230,6 @@ class Service(unittest.TestCase):
 
     def test_database_and_pruning(self):
         with PrivatePostgres() as database:
-            if database.url is None:
-                self.skipTest("PostgreSQL is not installed")
             c = Cluster(BUILD, nodes=1, gateway=False, node_options=("--postgres-url", database.url, "--shards", "1"))
             c.ctl("migrate", "up", "--postgres-url", database.url)
             with c:

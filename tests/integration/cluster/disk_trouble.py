@@ -264,7 +264,7 @@ def read_eio(t, role):
 def identity_eio(t, role):
     """A new node whose identity cannot be written does not start, and leaves nothing that confuses the next try."""
     node = t.cluster.add_node()
-    faults = Faults(t.faults[1].environment["LD_PRELOAD"], t.cluster.path("."), "faults-new")
+    faults = Faults(t.faults[1].library, t.cluster.path("."), "faults-new")
     node.environment.update(faults.environment)
     t.begun = time.monotonic()
     try:

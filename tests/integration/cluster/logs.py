@@ -18,7 +18,6 @@ from cluster import Cluster
 from holdfastctl import clean_environment
 from private_pg import PrivatePostgres, program
 from processes import PATIENCE_S, Process, free_port
-from skips import skip_part
 
 BUILD = harness.build()
 NODE, GATEWAY, RELAY, CTL = "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"
@@ -97,8 +96,6 @@ def test_refusals():
 
 def test_backup_and_its_children():
     with PrivatePostgres() as database:
-        if database.url is None:
-            return skip_part("the log of the backup", "PostgreSQL is not installed")
         c = Cluster(BUILD, nodes=1, gateway=False, node_options=("--postgres-url", database.url, "--shards", "1"))
         c.ctl("migrate", "up", "--postgres-url", database.url)
         with c:

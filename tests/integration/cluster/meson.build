@@ -73,18 +73,18 @@ foreach name, tests : {
   'data': ['test_acknowledged_units_stay', 'test_two_disks_lost'],
   'lists': ['test_flag_on_some', 'test_lists_differ', 'test_other_cluster', 'test_corrected_key'],
 }
-  test('new-cluster-' + name, find_program('/usr/bin/python3'),
+  test('new-cluster-' + name, system_python,
     args: [files('new_cluster.py'), meson.project_build_root(), tests],
     depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
 endforeach
 
 # All data is lost, and an empty cluster begins under the same id. One test: tests/integration/cluster/refounded.py build NAME
-test('refounded', find_program('/usr/bin/python3'), args: [files('refounded.py'), meson.project_build_root()],
+test('refounded', system_python, args: [files('refounded.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # Members come and go. One of them: tests/integration/cluster/membership.py BUILD --only rolling [--long]
 foreach name : ['grow', 'replace', 'move', 'moved-source', 'mistakes', 'rolling', 'guards', 'drain']
-  test('membership-' + name, find_program('/usr/bin/python3'),
+  test('membership-' + name, system_python,
     args: [files('membership.py'), meson.project_build_root(), '--only', name],
     depends: [holdfastd, holdfastctl, holdfast_gateway], suite: name in ['grow', 'replace'] ? 'main' : 'cluster', timeout: 300)
 endforeach
@@ -92,12 +92,12 @@ endforeach
 # Leaders that are cut off from PostgreSQL or short of CPU time.
 guard_cases = ['only_the_leader_is_cut_off', 'an_outage_for_all_causes_no_election', 'a_leader_that_refuses_the_database_stays']
 foreach suite, words : {'faults': guard_cases, 'chaos': ['--except', guard_cases]}
-  test('leader-guard-' + suite, find_program('/usr/bin/python3'),
+  test('leader-guard-' + suite, system_python,
     args: [files('leader_guard.py'), meson.project_build_root(), words],
     depends: [holdfastd, holdfast_gateway, holdfastctl], suite: suite, timeout: 600)
 endforeach
 
-test('past-sales', find_program('/usr/bin/python3'), args: [files('past_sales.py'), meson.project_build_root()],
+test('past-sales', system_python, args: [files('past_sales.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # Disks that fail, fill, hang or crawl. One case: tests/integration/cluster/disk_trouble.py BUILD log stuck
@@ -106,7 +106,7 @@ foreach name, words : {
   'stuck': ['log', 'stuck', 'stop_while_stuck', 'slow'],
   'space': ['space'],
 }
-  test('disk-trouble-' + name, find_program('/usr/bin/python3'),
+  test('disk-trouble-' + name, system_python,
     args: [files('disk_trouble.py'), meson.project_build_root(), words],
     depends: [holdfastd, holdfast_gateway, holdfastctl, faultio], suite: 'faults', timeout: 300)
 endforeach
@@ -131,13 +131,13 @@ test('resets', find_program('python3'), args: [files('resets.py'), meson.project
 # Wrong clocks under real nodes. The long form: tests/integration/cluster/clock.py build --jumps 200
 foreach part : [['clock', ['leaders_wall_clock_jumps', 'all_clocks_step', 'all_hosts_are_suspended', 'elected_with_a_wrong_clock']],
                 ['clock-restart', ['restart_of_all']]]
-  test(part[0], find_program('/usr/bin/python3'), args: [files('clock.py'), meson.project_build_root()] + part[1],
+  test(part[0], system_python, args: [files('clock.py'), meson.project_build_root()] + part[1],
     suite: 'faults', timeout: 300,
     depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 endforeach
 
 # A damaged data directory: refused, verified, rebuilt, refilled. One case: tests/integration/cluster/damage.py BUILD data
-test('damaged-node', find_program('/usr/bin/python3'), args: [files('damage.py'), meson.project_build_root()],
+test('damaged-node', system_python, args: [files('damage.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'faults', timeout: 300)
 
 # Restarts as they are seen from outside. One of them: tests/integration/cluster/restart.py build test_all_at_once

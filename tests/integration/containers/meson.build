@@ -1,7 +1,7 @@
 # They run the images that tests/support/container/images.py has built, not this build's programs. Python is Debian's, which has yaml.
 foreach name : ['compose', 'kubernetes']
-  test(name + '-page', find_program('/usr/bin/python3'), args: [files(name + '_page.py'), meson.project_build_root()],
+  test(name + '-page', system_python, args: [files(name + '_page.py'), meson.project_build_root()],
     suite: 'containers', timeout: 900)
 endforeach
-test('compose-checkout', find_program('/usr/bin/python3'), args: [files('checkout_profile.py'), meson.project_build_root()],
+test('compose-checkout', system_python, args: [files('checkout_profile.py'), meson.project_build_root()],
   suite: 'containers', timeout: 900)

@@ -83,5 +83,5 @@ test('ctl-catalogue-pages', find_program('python3'),
   args: [files('ctl_catalogue.py'), meson.project_build_root(), 'test_pages_of_long_carts'],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'bench', timeout: 300)
 
-test('blocked-logs', find_program('/usr/bin/python3'), args: [files('blocked_logs.py'), meson.project_build_root()],
+test('blocked-logs', system_python, args: [files('blocked_logs.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 120)

@@ -62,17 +62,18 @@ foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_shares', 'gateway_
 endforeach
 
 # Debian's Python has python3-h2 and python3-jsonschema.
-test('gateway_http-http2', find_program('/usr/bin/python3'),
-  args: [files('gateway_http.py'), holdfast_gateway, holdfastd, '--https-workers', '--http2'],
+with_h2 = ['python3-h2', '--', system_python.full_path()]
+test('gateway_http-http2', needs,
+  args: [with_h2, files('gateway_http.py'), holdfast_gateway, holdfastd, '--https-workers', '--http2'],
   suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
-test('gateway_http2', find_program('/usr/bin/python3'), args: [files('gateway_http2.py'), holdfast_gateway, holdfastd],
+test('gateway_http2', needs, args: [with_h2, files('gateway_http2.py'), holdfast_gateway, holdfastd],
   suite: ['main', 'threads'], timeout: 300, depends: [holdfast_gateway, holdfastd])
-test('gateway_http2_shared', find_program('/usr/bin/python3'), args: [files('gateway_http2_shared.py'), holdfast_gateway, holdfastd],
+test('gateway_http2_shared', needs, args: [with_h2, files('gateway_http2_shared.py'), holdfast_gateway, holdfastd],
   suite: 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd])
-test('gateway_forward', find_program('/usr/bin/python3'), args: [files('gateway_forward.py'), holdfast_gateway, holdfastd],
+test('gateway_forward', system_python, args: [files('gateway_forward.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
-test('openapi_sale', find_program('/usr/bin/python3'),
-  args: [files('openapi_sale.py'), holdfast_gateway, holdfastd],
+test('openapi_sale', needs,
+  args: ['python3-jsonschema', '--', system_python.full_path(), files('openapi_sale.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
 
 test('gateway_one', find_program('python3'), args: [files('gateway_one.py'), holdfast_gateway, holdfastd, fake_node],

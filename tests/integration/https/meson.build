@@ -5,17 +5,17 @@ foreach name, programs : {
   'scan': ['testssl'],
   'renewal': ['certbot', 'pebble', 'curl', 'systemd-sysusers'],
 }
-  test('https-' + name.replace('_', '-'), needs, args: [programs, '--', '/usr/bin/python3', files(name + '.py'), meson.project_build_root()],
+  test('https-' + name.replace('_', '-'), needs, args: [programs, '--', system_python.full_path(), files(name + '.py'), meson.project_build_root()],
     suite: 'https', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
 test('https-proxies', needs,
-  args: [['haproxy', 'caddy', 'nginx'], '--', '/usr/bin/python3', files('proxies.py'), meson.project_build_root()],
+  args: [['haproxy', 'caddy', 'nginx'], '--', system_python.full_path(), files('proxies.py'), meson.project_build_root()],
   suite: 'https', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 
 if not sanitized
   test('https-setup-certbot', needs,
-    args: [['certbot', 'pebble'], '--', '/usr/bin/python3', files('setup_certbot.py'), meson.project_build_root()],
+    args: [['certbot', 'pebble'], '--', system_python.full_path(), files('setup_certbot.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'https', timeout: 1200)
 endif

@@ -61,13 +61,13 @@ foreach name, tests : {
   'poolers': ['test_poolers', 'test_idle_sessions'],
   'texts': ['test_other_encodings', 'test_logical_replication'],
 }
-  test('postgres-' + name, find_program('/usr/bin/python3'),
+  test('postgres-' + name, system_python,
     args: [files('postgres_connections.py'), meson.project_build_root(), tests],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 endforeach
 
 # It fails over to a copy that lacks the newest orders.
-test('postgres-lost', find_program('/usr/bin/python3'), args: [files('postgres_lost.py'), meson.project_build_root()],
+test('postgres-lost', system_python, args: [files('postgres_lost.py'), meson.project_build_root()],
   depends: [format_5, holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
 
 # holdfast-relay, a private PostgreSQL and receivers that fail in every way. One of them:

@@ -86,8 +86,6 @@ class NoDatabase(unittest.TestCase):
 
     def test_refused_where_one_is_configured(self):
         server = self.enterContext(PrivatePostgres())
-        if server.url is None:
-            self.skipTest("PostgreSQL is not installed")
         self.start("--postgres-url", server.migrated_database(BUILD), "--shards", "4")
         self.cluster.ctl("cluster", "database", "none", "--yes", status=REFUSED, says="has a postgres-url")
         self.assertEqual(self.database(), "postgresql")

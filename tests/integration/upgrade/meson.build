@@ -58,18 +58,18 @@ test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson
 # The package, installed on three hosts as docs/operations/manual-setup.md says. Quick where the build is configured for /usr:
 # then it is packed as it is. With another package: tests/integration/upgrade/deploy_page.py PACKAGE.deb
 if not sanitized
-  test('deploy-page', find_program('/usr/bin/python3'), args: [files('deploy_page.py'), meson.project_build_root()],
+  test('deploy-page', system_python, args: [files('deploy_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 900)
 
   # The same hosts are destroyed, and restored as docs/operations/backup-and-restore.md says.
-  test('all-hosts-lost-page', find_program('/usr/bin/python3'),
+  test('all-hosts-lost-page', system_python,
     args: [files('all_hosts_lost_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 900)
 
   # What each of the two packages contains, and the upgrade from a single one.
-  test('faults-package', find_program('/usr/bin/python3'), args: [files('faults_package.py'), meson.project_build_root()],
+  test('faults-package', system_python, args: [files('faults_package.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 300)
 endif

@@ -1,16 +1,16 @@
 # The checkers of tools/chaos, checked. Longer: test_checkers.py --seeds 300 --mutations 3000 --steps 60000 --seed N
-test('chaos-checkers', find_program('/usr/bin/python3'), args: [files('test_checkers.py')],
+test('chaos-checkers', system_python, args: [files('test_checkers.py')],
   suite: ['unit', 'once'], timeout: 900)
-test('chaos-shop', find_program('/usr/bin/python3'), args: [files('test_shop.py')], suite: ['unit', 'once'], timeout: 300)
-test('chaos-ambiguity', find_program('/usr/bin/python3'), args: [files('test_ambiguity.py')], suite: ['unit', 'once'])
-test('chaos-formats', find_program('/usr/bin/python3'), args: [files('test_formats.py')], suite: ['unit', 'once'], timeout: 300)
-test('chaos-caller', find_program('/usr/bin/python3'), args: [files('test_caller.py')], suite: ['unit', 'once'], timeout: 300)
-test('chaos-collect', find_program('/usr/bin/python3'), args: [files('test_collect.py')], suite: ['unit', 'once'], timeout: 300)
-test('chaos-export', find_program('/usr/bin/python3'), args: [files('test_export.py')], suite: ['unit', 'once'], timeout: 300)
-test('chaos-report', find_program('/usr/bin/python3'), args: [files('test_report.py')], suite: ['unit', 'once'], timeout: 300)
-test('chaos-side-by-side', find_program('/usr/bin/python3'), args: [files('test_side_by_side.py')], suite: ['unit', 'once'],
+test('chaos-shop', system_python, args: [files('test_shop.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-ambiguity', system_python, args: [files('test_ambiguity.py')], suite: ['unit', 'once'])
+test('chaos-formats', system_python, args: [files('test_formats.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-caller', system_python, args: [files('test_caller.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-collect', system_python, args: [files('test_collect.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-export', system_python, args: [files('test_export.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-report', system_python, args: [files('test_report.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-side-by-side', system_python, args: [files('test_side_by_side.py')], suite: ['unit', 'once'],
   timeout: 300)
-test('chaos-deliveries', find_program('/usr/bin/python3'), args: [files('test_deliveries.py')], suite: ['unit', 'once'])
-test('chaos-demo', find_program('/usr/bin/python3'), args: [files('test_demo.py')], suite: ['unit', 'once'])
-test('chaos-restore', find_program('/usr/bin/python3'), args: [files('test_restore.py')], suite: ['unit', 'once'])
-test('chaos-surroundings-checkers', find_program('/usr/bin/python3'), args: [files('test_surroundings.py')], suite: ['unit', 'once'])
+test('chaos-deliveries', system_python, args: [files('test_deliveries.py')], suite: ['unit', 'once'])
+test('chaos-demo', system_python, args: [files('test_demo.py')], suite: ['unit', 'once'])
+test('chaos-restore', system_python, args: [files('test_restore.py')], suite: ['unit', 'once'])
+test('chaos-surroundings-checkers', system_python, args: [files('test_surroundings.py')], suite: ['unit', 'once'])

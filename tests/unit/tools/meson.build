@@ -24,8 +24,8 @@ test('ctl-pages', find_program('python3'), suite: 'unit', timeout: 120,
   args: [files('test_ctl_pages.py'), holdfastctl, meson.project_source_root()])
 test('services', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_services.py'), meson.project_source_root()])
-test('version', find_program('python3'), suite: ['unit', 'once'],
-  args: [files('test_version.py'), meson.project_source_root()])
+test('version', needs, suite: ['unit', 'once'],
+  args: ['git', '--', 'python3', files('test_version.py'), meson.project_source_root()])
 test('setup', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_setup.py'), meson.project_source_root()])
 test('setup-libraft', find_program('python3'), suite: ['unit', 'once'],
@@ -35,6 +35,6 @@ test('other-machines', find_program('python3'), suite: ['unit', 'once'],
 test('example-shop', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_example_shop.py'), meson.project_source_root()])
 # holdfast-chaos: what needs no process; its pages against its command table.
-test('chaos-plan', find_program('/usr/bin/python3'), args: [files('chaos_plan.py')], suite: ['unit', 'once'])
-test('chaos-pages', find_program('/usr/bin/python3'), suite: ['unit', 'once'],
+test('chaos-plan', system_python, args: [files('chaos_plan.py')], suite: ['unit', 'once'])
+test('chaos-pages', system_python, suite: ['unit', 'once'],
   args: [meson.project_source_root() / 'tools/chaos/holdfast-chaos', 'pages', '--check'])
