@@ -1,12 +1,12 @@
 """Runs the stages of tools/test, one after the other.
 
-Cluster tests leave the processors idle for much of their time. The background uses it at low priority, for the builds of the
-later stages and then for their tests that do not depend on real time.
+Cluster tests leave the processors idle for much of their time. The background uses it at low priority, for the builds that
+later tests need and for the tests that do not depend on real time.
 """
 import argparse
 import concurrent.futures
 import contextlib
-import json
+import dataclasses
 import os
 import pathlib
 import shlex
@@ -14,9 +14,11 @@ import signal
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 import node
+import targets
+import toolchain
 from commands import LOW_PRIORITY, Commands
 from stages import QUICK, STAGES, Build, Node, Run, Stage
 from tally import Tally
@@ -24,7 +26,7 @@ from tally import Tally
 ENVIRONMENT = {
     "CCACHE_NOHASHDIR": "1",  # What one checkout has compiled serves the others.
     "CCACHE_DEPEND": "1",  # A cache miss does not run the preprocessor separately, which saves a fifth.
-    "CC": "ccache gcc",  # For the builds that tests make: ccache treats cc as another compiler.
+    "CC": toolchain.cached("gcc"),  # For the builds that tests make: ccache treats cc as another compiler.
     "MALLOC_PERTURB_": "0",  # Without it Meson chooses a random pattern.
 }
 PERTURB_PATTERN = "165"
@@ -34,35 +36,45 @@ SHARED_PYTHON = ("tools/local", "tools/chaos", "tests/support")
 IN_BACKGROUND = (f"--wrapper={shlex.quote(LOW_PRIORITY)}", "--timeout-multiplier=20")
 
 
-def targets_of(build: Build) -> list[str]:
-    if not build.suite:
-        return list(build.targets)
-    tests, targets = (json.loads(pathlib.Path(build.folder, f"meson-info/intro-{what}.json").read_text())
-                      for what in ("tests", "targets"))
-    needed = {target for test in tests if f"holdfast:{build.suite}" in test["suite"] for target in test["depends"]}
-    return [os.path.relpath(target["filename"][0], build.folder) for target in targets if target["id"] in needed]
-
-
 class Runner:
     def __init__(self) -> None:
-        self.tally = Tally(skips_fail=bool(os.environ.get("CI")))
+        self.tally = Tally(skips_fail=bool(os.environ.get("SKIPS_FAIL")))
         self.foreground = Commands(background=False)
         self.background = Commands(background=True)
         self.node_path = node.find_search_path(os.environ["PATH"]) or ""
         # Each build and preparation happens once, because repeating it could disturb the tests of an earlier stage.
         self.made: dict[Build | tuple[str, ...], bool] = {}
+        self.stages: list[Stage] = []
+        self.built: dict[Build, set[str]] = {}
         self.times: list[str] = []
 
+    def configure(self, commands: Commands, build: Build) -> bool:
+        print(f"building {build.folder} with {build.compiler}")
+        good = not build.before or commands.quietly(*build.before)
+        good = good and (pathlib.Path(build.folder, "build.ninja").exists() or commands.quietly(
+            "meson", "setup", build.folder, *toolchain.options(build), **toolchain.environment(build)))
+        return good and commands.quietly("ninja", "-C", build.folder, "build.ninja")  # Updates the list of tests.
+
+    def compile(self, commands: Commands, build: Build, stages: Sequence[Stage]) -> bool:
+        """No target is requested twice: after an edit or a commit, that would relink a program that tests are running."""
+        if build not in self.built and not self.configure(commands, build):
+            return False
+        missing = targets.of_build(build, stages) - self.built.setdefault(build, set())
+        self.built[build] |= missing
+        return not missing or commands.quietly("ninja", "-C", build.folder, *sorted(missing))
+
     def build(self, commands: Commands, build: Build) -> bool:
+        """Builds for all chosen stages at once, because some tests call Ninja, which must not run twice in one folder."""
         if build not in self.made:
-            print(f"building {build.folder} with {build.compiler}")
-            good = not build.before or commands.quietly(*build.before)
-            good = good and (pathlib.Path(build.folder, "build.ninja").exists() or commands.quietly(
-                "meson", "setup", build.folder, *build.options, CC=f"ccache {build.compiler}", CC_LD=build.linker))
-            good = good and commands.quietly("ninja", "-C", build.folder, "build.ninja")  # Updates the list of tests.
-            good = good and commands.quietly("ninja", "-C", build.folder, *targets_of(build))
-            self.made[build] = self.tally.count(f"build {build.folder}", good)
+            self.made[build] = self.tally.count(f"build {build.folder}", self.compile(commands, build, self.stages))
         return self.made[build]
+
+    def build_for(self, stage: Stage, runs: list[Run]) -> bool:
+        """Makes the part of the stage's build that these runs need."""
+        good = self.compile(self.foreground, stage.build, [dataclasses.replace(stage, runs=tuple(runs))])
+        if not good:
+            self.made[stage.build] = self.tally.count(f"build {stage.build.folder}", False)
+        return good
 
     def prepare(self, commands: Commands, name: str, stage: Stage) -> bool:
         if stage.node and not self.node_path:
@@ -116,14 +128,15 @@ class Runner:
                 pool.shutdown(wait=False, cancel_futures=True)
                 node.interrupt()
 
-    def test_in_foreground(self, name: str, stage: Stage, runs: list[Run]) -> None:
+    def test_in_foreground(self, name: str, stage: Stage, runs: list[Run], prepared: concurrent.futures.Future[bool]) -> None:
         if not runs and not stage.node:
             return
         sys.stdout.write(f"\n== {name}\n")  # One write, so that the background cannot print into the line.
         with self.timing(name):
             for run in runs:
-                self.test(self.foreground, name, stage, run)
-            if stage.node:
+                if run.early or prepared.result():
+                    self.test(self.foreground, name, stage, run)
+            if stage.node and prepared.result():
                 self.test_with_node(name, stage.build, stage.node)
 
     def test_in_background(self, name: str, stage: Stage, run: Run, prepared: concurrent.futures.Future[bool]) -> None:
@@ -137,21 +150,25 @@ class Runner:
         self.times.append(f"{what}: {time.monotonic() - started:.0f} s")
 
     def run(self, chosen: dict[str, Stage]) -> None:
+        self.stages = list(chosen.values())
         (first_name, first), *later = chosen.items()
+        early = [run for run in first.runs if run.early]
+        # The foreground shows its progress, so it keeps the untimed tests if it has no others.
+        overlaps = bool(later) or not all(run.untimed for run in first.runs)
         with concurrent.futures.ThreadPoolExecutor(1) as pool, self.timing("in all"):
             try:
                 with self.timing("first build"):
-                    is_prepared = self.prepare(self.foreground, first_name, first)
-                prepared = {name: pool.submit(self.prepare, self.background, name, stage) for name, stage in later}
+                    can_start = self.build_for(first, early) if early else self.prepare(self.foreground, first_name, first)
+                prepared = {first_name: pool.submit(lambda: can_start and self.prepare(self.background, first_name, first))}
+                prepared |= {name: pool.submit(self.prepare, self.background, name, stage) for name, stage in later}
                 untimed = [pool.submit(self.test_in_background, name, stage, run, prepared[name])
-                           for name, stage in later for run in stage.runs if run.untimed]
+                           for name, stage in chosen.items() for run in stage.runs if run.untimed and overlaps]
                 for name, stage in chosen.items():
                     if stage.alone:
                         concurrent.futures.wait([*prepared.values(), *untimed])
-                    if name == first_name and is_prepared:
-                        self.test_in_foreground(name, stage, list(stage.runs))
-                    elif name != first_name and prepared[name].result():
-                        self.test_in_foreground(name, stage, [run for run in stage.runs if not run.untimed])
+                    if can_start if name == first_name else prepared[name].result():
+                        runs = [run for run in stage.runs if not (run.untimed and overlaps)]
+                        self.test_in_foreground(name, stage, runs, prepared[name])
                 if not all(test.done() for test in untimed):
                     print("\nwaiting for the tests in the background")
                 for test in untimed:
@@ -182,7 +199,9 @@ def main() -> int:
     os.environ.update(ENVIRONMENT)
     runner = Runner()
     runner.foreground.quietly(sys.executable, "-m", "compileall", *SHARED_PYTHON)
-    with tempfile.TemporaryDirectory(prefix="hf-initdb-", dir="/tmp") as databases:
+    with tempfile.TemporaryDirectory(prefix="hf-initdb-", dir="/tmp") as databases, tempfile.TemporaryDirectory() as home:
+        if not os.access(os.environ.get("HOME", ""), os.W_OK):  # ccache and Chromium need one, also in a container.
+            os.environ["HOME"] = home
         # initdb runs once. Every private PostgreSQL starts from a copy of the result.
         os.chmod(databases, 0o711)
         if runner.foreground.quietly("tests/support/private_pg.py", "init", databases):

@@ -18,8 +18,7 @@ class Build:
     folder: str
     compiler: str
     options: tuple[str, ...]
-    targets: tuple[str, ...] = ()  # Empty means all.
-    suite: str = ""  # If set, only what the tests of this suite need is built.
+    targets: tuple[str, ...] = ()  # Empty means what the chosen stages need (targets.py).
     linker: str = "mold"  # It links some 150 programs in a fifth of the time of ld.
     before: tuple[str, ...] = ()  # A command that provides what Meson needs.
 
@@ -35,6 +34,7 @@ class Run:
     # cluster tests a fifth of their time, most of it in PostgreSQL and Python; ASan and valgrind check whole nodes.
     perturb: bool = False
     untimed: bool = False  # The verdicts do not depend on real time, so the tests may run in the background.
+    early: bool = False  # It starts as soon as its own programs exist, and the background builds the rest meanwhile.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -55,20 +55,23 @@ class Stage:
     prepare: tuple[tuple[str, ...], ...] = ()
     node: Node | None = None
     alone: bool = False  # Its load needs the whole machine, so it waits for the background.
+    # Programs find each other, so no test can list all that it starts. The build therefore includes all that is installed.
+    whole_product: bool = True
 
 
+# Line numbers are enough for backtraces and reports, and compile much faster than full debug information.
+LINES_ONLY = "-Dc_args=-g1"
 # With the prefix and the linker of a package, because one test packs this build.
-GCC = Build("build-test", "gcc", ("--prefix=/usr",), linker="bfd")
-# Line numbers are enough for the reports, and compile a third faster than full debug information.
-SANITIZED = ("-Db_lundef=false", "-Doptimization=1", "-Dc_args=-g1")
+GCC = Build("build-test", "gcc", ("--prefix=/usr", LINES_ONLY), linker="bfd")
+SANITIZED = ("-Db_lundef=false", "-Doptimization=1", LINES_ONLY)
 ASAN = Build("build-asan", "clang", ("-Db_sanitize=address,undefined", *SANITIZED))
 # With sanitizers, gcc warns of cases that cannot happen.
-TSAN = Build("build-tsan", "gcc", ("-Db_sanitize=thread", "-Dwerror=false", *SANITIZED), suite="threads")
-FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true",), targets=(
+TSAN = Build("build-tsan", "gcc", ("-Db_sanitize=thread", "-Dwerror=false", *SANITIZED))
+FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true", LINES_ONLY), targets=(
     "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
 FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
 ARM64 = Build("build-arm64", "gcc", ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
-              linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
+              targets=("all",), linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
 GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 9)))
 
@@ -81,11 +84,13 @@ def clusters(suite: str) -> Run:
     return Run((suite,), jobs=CLUSTERS)
 
 
-QUICK = Stage(GCC, (Run(("unit", "table"), perturb=True), Run(names=("sim chain seeds from 1",), perturb=True)))
+QUICK = Stage(GCC, (Run(("unit", "table"), perturb=True), Run(names=("sim chain seeds from 1",), perturb=True)),
+              whole_product=False)
 
 STAGES = {
     "default": Stage(GCC, (
-        Run(("unit", "table", "tidy", "sim"), jobs=UNITS, perturb=True), clusters("main"))),
+        Run(("main",), jobs=CLUSTERS, early=True), Run(("unit",), jobs=UNITS, perturb=True),
+        Run(("table", "tidy", "sim"), perturb=True, untimed=True))),
     "cluster": Stage(GCC, (clusters("cluster"),)),
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
@@ -97,7 +102,7 @@ STAGES = {
                      prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),
     "faults": Stage(GCC, (Run(("sim-long", "fuzz-smoke"), perturb=True, untimed=True), clusters("faults")),
                     further_builds=(FAILPOINTS,)),
-    "lint": Stage(GCC, (Run(("lint",), untimed=True),),
+    "lint": Stage(GCC, (Run(("lint",), untimed=True),), whole_product=False,
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "integrations": Stage(GCC, (), prepare=WORKSPACE,
                           node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),
@@ -114,10 +119,10 @@ STAGES = {
                         prepare=(("tests/support/container/images.py", GCC.folder),)),
     "bench": Stage(GCC, (Run(("bench",)),), alone=True),
     "valgrind": Stage(GCC, (Run(("valgrind",)),)),
-    "threads": Stage(TSAN, (Run(("threads",), options=("--setup", "tsan")),)),
+    "threads": Stage(TSAN, (Run(("threads",), options=("--setup", "tsan")),), whole_product=False),
     "fuzz": Stage(FUZZ, (Run(("fuzz-smoke",)),)),
     "arm64": Stage(ARM64, (Run(("unit", "table", "arm64"), options=EMULATED), Run(names=GOLDEN, options=EMULATED)),
                    further_builds=(GCC,),
                    prepare=(("tests/arm64/emulate.py", "mirror", ARM64.folder, "build-arm64-sysroot/cross.ini"),)),
-    "planted": Stage(GCC, (Run(("planted",)),)),
+    "planted": Stage(GCC, (Run(("planted",)),), whole_product=False),
 }

@@ -25,7 +25,7 @@ class Tally:
     def skip(self, name: str, reasons: list[str]) -> None:
         text = f"{name}: {'; '.join(dict.fromkeys(reasons))}"
         if self.skips_fail and reasons != [ACCEPTED_SKIP] and not name.startswith(f"{EMULATED_STAGE}: "):
-            self.failed.append(f"{text} (a skip fails in CI)")
+            self.failed.append(f"{text} (SKIPS_FAIL is set)")
         else:
             self.skipped.append(text)
 

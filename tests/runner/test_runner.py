@@ -4,6 +4,8 @@
 Usage: test_runner.py BUILD
 """
 import contextlib
+import dataclasses
+import functools
 import io
 import json
 import os
@@ -13,13 +15,19 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 import node
+import targets
+import toolchain
 from run import Runner
-from stages import GCC, STAGES, Build, Run, Stage
+from stages import GCC, QUICK, STAGES, Build, Run, Stage
 from tally import Tally
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/tidy"))
+from source_files import source_files  # noqa: E402
+
 BUILD = pathlib.Path(sys.argv.pop(1))
 TESTS = json.loads((BUILD / "meson-info/intro-tests.json").read_text())
 
@@ -38,6 +46,19 @@ sh = find_program('sh')
 test('waits', sh, args: ['-c', 'cat ../pipe >../priority'], suite: 'waits', timeout: 240)
 test('computes', sh, args: ['-c', 'nice >../pipe; false'], suite: 'computes')
 """
+# The early test waits at the pipe for the build of the later one. Each build of a target adds a line to a file.
+EARLY = """project('steps')
+sh = find_program('sh')
+made = {}
+foreach name, step : {'shared': 'true', 'late': 'echo >../pipe', 'unused': 'true'}
+  made += {name: custom_target(output: name, build_always_stale: true, build_by_default: true,
+    command: [sh, '-c', step + '; echo $0 | tee $0 >>../built', name])}
+endforeach
+test('early', sh, args: ['-c', 'cat ../pipe shared'], depends: made['shared'], suite: 'early', timeout: 240)
+test('late', sh, args: ['-c', 'cat "$0" "$1"', made['shared'], made['late']], suite: 'late')
+test('unused', sh, args: made['unused'], suite: 'unused')
+"""
+small_stage = functools.partial(Stage, Build("build", "gcc", ()), whole_product=False)
 
 
 class Stages(unittest.TestCase):
@@ -88,6 +109,12 @@ class Counting(unittest.TestCase):
         tally.read_log("s", self.log, False)
         self.assertEqual(tally.report().splitlines()[-1], "1 passed, 5 failed")
 
+    def test_only_our_ci_forbids_skips(self):
+        ours = dict(re.findall(r"(\w+)=(\w+)", (ROOT / ".ci/run").read_text()))
+        for environment, forbids in ((ours, True), ({"CI": "true"}, False)):
+            with unittest.mock.patch.dict(os.environ, environment, PATH="", clear=True):
+                self.assertEqual(Runner().tally.skips_fail, forbids)
+
     def test_skips_under_emulation_do_not_fail(self):
         tally = Tally(skips_fail=True)
         tally.read_log("arm64", self.log, False)
@@ -100,18 +127,53 @@ class Counting(unittest.TestCase):
 
 
 class Background(unittest.TestCase):
+    def run_stages(self, project, **stages):
+        self.enterContext(contextlib.chdir(self.enterContext(tempfile.TemporaryDirectory())))
+        pathlib.Path("meson.build").write_text(project)
+        os.mkfifo("pipe")
+        runner = Runner()
+        with contextlib.redirect_stdout(io.StringIO()):
+            runner.run(stages)
+        return runner.tally
+
     def test_it_runs_beside_an_earlier_stage_and_its_failures_count(self):
-        build = Build("build", "gcc", ())
         untimed = (Run(("computes",), untimed=True),)
-        with tempfile.TemporaryDirectory() as top, contextlib.chdir(top), contextlib.redirect_stdout(io.StringIO()):
-            pathlib.Path("meson.build").write_text(OVERLAPPING)
-            os.mkfifo("pipe")
-            runner = Runner()
-            runner.run({"first": Stage(build, (Run(("waits",)),)), "second": Stage(build, untimed),
-                        "third": Stage(build, untimed, prepare=(("false",),))})
-            self.assertGreaterEqual(int(pathlib.Path("priority").read_text()), 10)
-        self.assertEqual(runner.tally.passed, ["build build", "first: waits"])
-        self.assertEqual(runner.tally.failed, ["third: false", "second: computes"])
+        tally = self.run_stages(OVERLAPPING, first=small_stage((Run(("waits",)),)), second=small_stage(untimed),
+                                third=small_stage(untimed, prepare=(("false",),)))
+        self.assertGreaterEqual(int(pathlib.Path("priority").read_text()), 10)
+        self.assertEqual(tally.passed, ["build build", "first: waits"])
+        self.assertEqual(tally.failed, ["third: false", "second: computes"])
+
+    def test_it_builds_the_rest_beside_early_tests_and_nothing_twice(self):
+        tally = self.run_stages(EARLY, only=small_stage((Run(("early",), early=True), Run(("late",)))))
+        self.assertEqual(pathlib.Path("built").read_text().split(), ["shared", "late"])
+        self.assertEqual((sorted(tally.passed), tally.failed), (["build build", "only: early", "only: late"], []))
+
+    def test_a_failure_of_that_build_counts(self):
+        tally = self.run_stages(EARLY.replace("echo >../pipe", "echo >../pipe; exit 1"),
+                                only=small_stage((Run(("early",), early=True), Run(("late",)))))
+        self.assertEqual((tally.passed, tally.failed), (["only: early"], ["build build"]))
+
+
+class Building(unittest.TestCase):
+    def test_a_stage_builds_what_it_runs(self):
+        def built(stage):
+            here = dataclasses.replace(stage, build=dataclasses.replace(GCC, folder=str(BUILD)))
+            return {os.path.basename(target) for target in targets.of_stage(here)}
+        asked = {"holdfast-sim", "holdfast-bench", "fuzz_http", "engine_bench"}
+        self.assertEqual(built(QUICK) & asked, {"holdfast-sim"})
+        self.assertEqual(built(STAGES["default"]) & asked, {"holdfast-sim", "holdfast-bench"})
+        self.assertEqual(built(STAGES["integrations"]) & asked, {"holdfast-bench"})
+        self.assertEqual(built(STAGES["lint"]), set())
+
+    def test_a_machine_with_only_a_compiler(self):
+        build = Build("build", "gcc", ())
+        with tempfile.TemporaryDirectory() as top, unittest.mock.patch.dict(os.environ, PATH=top):
+            self.assertEqual(toolchain.environment(build), {"CC": "gcc", "CC_LD": "bfd"})
+            for version, options in (("12", ()), ("14.2.0", ()), ("15", ("-Dwerror=false",))):
+                pathlib.Path(top, "gcc").write_text(f"#!/bin/sh\necho {version}\n")
+                pathlib.Path(top, "gcc").chmod(0o755)
+                self.assertEqual(toolchain.options(build), options)
 
 
 class FindingNode(unittest.TestCase):
@@ -128,9 +190,9 @@ class FindingNode(unittest.TestCase):
     def test_each_test_file_has_one_stage(self):
         found = [package / source for stage in STAGES.values() if stage.node for package, source in
                  node.find_tests([ROOT / package for package in stage.node.packages], slow=stage.node.slow)]
-        listed = subprocess.run(["git", "ls-files", "--cached", "--others", "--exclude-standard", "integrations/*.test.*",
-                                 ":!integrations/vendure"], cwd=ROOT, check=True, capture_output=True, text=True).stdout
-        self.assertEqual(sorted(found), sorted(ROOT / name for name in listed.splitlines() if (ROOT / name).exists()))
+        listed = [ROOT / path for path in source_files(ROOT)
+                  if path.parts[0] == "integrations" and path.parts[1] != "vendure" and ".test." in path.name]
+        self.assertEqual(sorted(found), listed)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,6 @@ def make(build: pathlib.Path, *other_targets: str) -> None:
     with open(build / "make.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not (build / "build.ninja").exists():
-            subprocess.run(["meson", "setup", str(build), str(harness.ROOT), "-Dfailpoints=true"], check=True,
+            subprocess.run(["meson", "setup", str(build), str(harness.ROOT), "-Dfailpoints=true", "-Dc_args=-g1"], check=True,
                            stdout=subprocess.DEVNULL)
         subprocess.run(["ninja", "-C", str(build), *PROGRAMS, *other_targets], check=True, stdout=subprocess.DEVNULL)

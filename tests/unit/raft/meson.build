@@ -1,6 +1,7 @@
 # unit tests of raft/
+# The tests spend most of their time in this disk, so it is optimized.
 wal_fixture = static_library('wal_fixture', 'wal_fixture.c', 'memory_disk.c', include_directories: root_inc,
-  dependencies: [raft_dep, cmocka])
+  c_args: '-O2', dependencies: [raft_dep, cmocka])
 foreach name : ['core', 'damage']
   test('wal-' + name, executable('test_wal_' + name, 'test_wal_' + name + '.c',
       include_directories: root_inc, link_with: wal_fixture, dependencies: [raft_dep, cmocka]),
