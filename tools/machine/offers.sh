@@ -1,10 +1,11 @@
 # shellcheck shell=bash
 # For tools/setup: what apt offers on a system other than Debian 12 and 13, such as Ubuntu. Nothing is changed.
 
-# The limits of docs/reference/dependencies.md, in the form that dpkg --compare-versions takes.
+# The limits of docs/reference/dependencies.md that a system could miss, in the form of dpkg --compare-versions.
 version_limits=(
     'meson ge 1.0' 'python3 ge 3.11' 'libuv1-dev ge 1.44' 'libnghttp2-dev ge 1.52' 'liburing-dev ge 2.3' 'libssl-dev ge 3.0'
-    'liblmdb-dev lt 1.0' 'libraft-dev ge 0.22.1' 'libraft-dev lt 0.22.2' 'postgresql ge 15' 'nodejs ge 20'
+    'liblmdb-dev lt 1.0' 'libraft-dev ge 0.22.1' 'libraft-dev lt 0.22.2' 'libcurl4-openssl-dev ge 7.85'
+    'libnats-dev ge 3.4' 'esbuild ge 0.17' 'node-llhttp ge 8.1' 'nodejs ge 20'
 )
 declare -A offered # For each package, the installed version, or else the one that apt would install.
 list_options=()
