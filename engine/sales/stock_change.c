@@ -152,7 +152,7 @@ enum result stock_count(struct engine *e, const struct command *c, struct reply 
         return RESULT_INVALID;
     }
     int64_t difference = c->stock_count.counted - s->available - s->reserved - unshipped;
-    if (s->received < 0 && keeps_preorders(e, c)) {
+    if (s->received < 0 && c->stock_count.counted == 0 && keeps_preorders(e, c)) {
         difference = 0; /* A restore counts only for the ledger, and cannot state such a total. */
     }
     enum result result = change(e, slot,

@@ -536,6 +536,19 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("sku", "adjust", "A", "+3")
         self.assertEqual(self.sellable("shop"), 2)
 
+    def test_a_lost_write_off_is_not_taken_for_preorders(self):
+        self.open_preorders(2)
+        first = self.order("a")
+        self.pay(first)
+        self.save()
+        self.pay(self.order("b"))
+        self.cluster.ctl("sku", "write-off", "A", "1", "--reason", "broken", "--yes")
+        self.repeat(self.lose()[1])
+        self.assertEqual([row["details"] for row in self.resume() if row["kind"] == "stock"], [{"units": 2, "missing": 1}])
+        self.cluster.ctl("order", "refund", first)
+        self.cluster.ctl("sku", "adjust", "A", "+1")
+        self.assertEqual(self.sellable("shop"), 1)
+
     def test_a_delivery_and_a_count_after_two_losses_of_preorders(self):
         self.open_preorders(1)
         self.lose_paid_orders("abcd")
@@ -557,7 +570,8 @@ class Losses(unittest.TestCase):
         _, losses = self.lose()
         self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.repeat(losses)
-        self.resume()
+        self.assertEqual([(row["action"], row["details"]["units"]) for row in self.resume() if row["kind"] == "stock"],
+                         [("held_back", 1), ("manual", 1)])
         self.assertEqual((self.cluster.stage.place("shop", "c", "c").code, self.available()), ("SALE_PAUSED", 0))
 
     def test_the_cost_of_lost_carts_is_not_multiplied_by_the_history(self):

@@ -35,6 +35,7 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .units = json_object(),
                          .returned = json_object(),
                          .held_back = json_object(),
+                         .missing = json_object(),
                          .short_skus = json_object(),
                          .rows = json_array()};
 }
@@ -45,7 +46,8 @@ void losses_close(struct losses *l)
                            l->eligibilities, l->entries,    l->units,         l->held_back,
                            l->short_skus,    l->rows,       l->lost_parts,    l->absent,
                            l->payments,      l->allowances, l->expected,      l->returned,
-                           l->restocking,    l->strays,     l->stray_names,   l->stray_changes};
+                           l->restocking,    l->strays,     l->stray_names,   l->stray_changes,
+                           l->missing};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }
@@ -256,7 +258,7 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
     return key;
 }
 
-static enum ctl_exit read_refusal(struct losses *l, const struct command *c, struct reply *reply)
+enum ctl_exit losses_read_refusal(struct losses *l, const struct command *c, struct reply *reply)
 {
     Holdfast__GetPlaced body = HOLDFAST__GET_PLACED__INIT;
     Holdfast__Response *response;
@@ -277,7 +279,7 @@ static enum ctl_exit read_refusal(struct losses *l, const struct command *c, str
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply)
 {
     if (l->dry) {
-        return read_refusal(l, c, reply);
+        return losses_read_refusal(l, c, reply);
     }
     enum ctl_exit rv = ctl_submit_quietly(l->ctl, c, reply);
     l->ctl->has_changed = l->ctl->has_changed || rv == CTL_OK;

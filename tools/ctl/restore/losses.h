@@ -64,6 +64,7 @@ struct losses {
     json_t *units;      /* SKU: by how much the losses changed its available units */
     json_t *returned;   /* SKU: the units that listed commands take out of restored orders */
     json_t *held_back;  /* SKU: the units of lost orders */
+    json_t *missing;    /* SKU: the units that lost write-offs took from orders */
     json_t *short_skus; /* SKU: the units that could not be taken off sale */
     json_t *rows;       /* the list */
     json_t *expected;   /* array of rows, each with an audit entry that its command makes */
@@ -168,6 +169,8 @@ const char *losses_key(const struct losses *l, const char *step, const char *id)
 /* Sends a command. CTL_OK also if the engine refuses it for good: the reply tells. A dry run sends
  * nothing: it gets the refusal that an earlier run got, or else RESULT_OK. */
 enum ctl_exit losses_submit(struct losses *l, struct command *c, struct reply *reply);
+/* Gets the refusal that is stored under the command's key, or else RESULT_OK. */
+enum ctl_exit losses_read_refusal(struct losses *l, const struct command *c, struct reply *reply);
 
 /* *response is NULL if the cluster does not have the sale or order. */
 enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Response **response);
