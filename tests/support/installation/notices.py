@@ -12,8 +12,6 @@ LICENCES = pathlib.Path("/usr/share/common-licenses")
 # A source package, and words of its notice. Debian 12 has llhttp in the source package node-undici.
 IN_PROGRAMS = {"raft": "LGPL-3 with linking exception", "(node-undici|llhttp)": "Fedor Indutny", "xxhash": "Yann Collet",
                "liburing": "Jens Axboe", "glibc": "GNU C Library"}
-NPM_GRANT = re.compile(rb"permission\s+is\s+hereby\s+granted|permission\s+to\s+use|redistribution\s+and\s+use|apache\s+license|"
-                       rb"public\s+domain", re.IGNORECASE)
 
 
 def check_sources(text, expected):
@@ -57,6 +55,8 @@ def check_npm_package(tarball):
             folder, name = posixpath.split(member.name)
             if re.fullmatch(r"package(/node_modules/(@[^/]+/)?[^/]+)*", folder) and member.isfile():
                 packages.add(folder)
-                if re.search("licen[cs]e|copying|readme", name.lower()) and NPM_GRANT.search(archive.extractfile(member).read()):
+                if re.match("(un)?licen[cs]e|copying", name.lower()):
+                    licensed.add(folder)
+                elif name == "README.md" and b"Permission is hereby granted" in archive.extractfile(member).read():
                     licensed.add(folder)
     assert packages and packages == licensed, f"{tarball} has no licence for {sorted(packages - licensed)}"
