@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The archive on a host that is not Debian, by the commands of docs/operations/archive.md: archive_page.py BUILD [CASE...]
 
-Each case gets a new host (foreign_host.py), where an ordinary user unpacks the archive in a path with a space.
+Each case gets a new host (installation/foreign_host.py), where an ordinary user unpacks the archive in a path with a space.
 BUILD must be configured with --prefix=/usr.
 """
 import contextlib
@@ -19,8 +19,8 @@ import own_network
 import skips
 from certificates import Authority
 from clients.webhooks import WebhookServer
-from foreign_host import CA_FILE, GLIBC, POSTGRES, PREFIX, ForeignHost, install_packages
 from installation import notices
+from installation.foreign_host import CA_FILE, GLIBC, POSTGRES, PREFIX, ForeignHost, install_packages
 from nats_server import NatsServer
 from own_mounts import unshare_mounts
 from page_reader import blocks
@@ -31,7 +31,6 @@ PAGE = harness.ROOT / "docs/operations/archive.md"
 UNPACK, FIRST_ORDER, DEMO_DOWN, CREATE_DATABASE, SERVE, CHECK_SHOP, FAULTS = (block[3] for block in blocks(PAGE.read_text()))
 SELL = FIRST_ORDER.partition(". .demo/env\n")[2]
 DATABASE = "postgresql://holdfast@localhost/shop"
-NOT_IMPORTABLE = {"http2_client", "payment_adapter"}  # One needs h2, and the other its configuration.
 
 
 def expect_failure(host, script, status, text):
@@ -71,8 +70,9 @@ def test_contents(host):
 
     host.write("tmp/other/libssl.so.3", "The archive's own libraries take precedence over this one.")
     host.run('for program in holdfast/bin/*; do LD_BIND_NOW=1 LD_LIBRARY_PATH=/tmp/other "$program" --help; done')
+    host.run("echo whsec_AAAA >/tmp/secret; export HOLDFAST_PAYMENT_SECRET_FILE=/tmp/secret")  # for the examples
     for folder in ("share/holdfast/local", "share/holdfast/chaos", "docs/examples/payments"):
-        modules = {file.stem for file in (tree / folder).glob("*.py")} - NOT_IMPORTABLE
+        modules = {file.stem for file in (tree / folder).glob("*.py")} - {"http2_client"}  # It needs h2.
         host.run(f"PYTHONPATH=holdfast/{folder}:holdfast/share/holdfast/local python3 -c 'import {', '.join(modules)}'")
 
 

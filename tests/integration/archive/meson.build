@@ -1,6 +1,6 @@
 # The archive of this build, on a host that is not Debian.
 if not sanitized
-  test('archive-page', find_program('/usr/bin/python3'), args: [files('archive_page.py'), meson.project_build_root()],
+  test('archive-page', system_python, args: [files('archive_page.py'), meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 900)
 endif
