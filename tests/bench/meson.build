@@ -21,6 +21,9 @@ foreach part : ['path', 'carts', 'peers', 'orders', 'everything', 'crowd', 'wait
     depends: benchmarked, suite: 'bench', timeout: 300)
 endforeach
 test('bench-page', find_program('python3'), args: [files('short_runs.py'), meson.project_build_root(), 'page'], suite: 'tidy')
+# It has limits in seconds, so it runs alone.
+test('bench-page-load', needs, args: [in_browser, files('page_load.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'bench', is_parallel: false, timeout: 300)
 # A whole shop in a memory control group of 2 GB. It needs root.
 test('bench-small-host', find_program('python3'), args: [files('small_host.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench], suite: 'bench', timeout: 600)

@@ -20,6 +20,7 @@ MEASURE, CROWD = "tests/bench/measure.py --build BUILD --short ", "tests/bench/c
 PATH = "tests/bench/whole_path.py --build BUILD --short "
 OF_OTHER_TESTS = {"tests/bench/path_report.py results.json": "bench-figures",
                   "tests/bench/small_host.py build-demo": "bench-small-host",
+                  "tests/bench/page_load.py build-demo": "bench-page-load",
                   "tests/bench/scale/scale.py build-test": "bench-scale",
                   "tests/integration/year/year.py build-test --no-restarts --hour 3": "bench-year",
                   "tests/bench/recovery.py build-test": "bench-recovery",

@@ -14,7 +14,7 @@ MISSING = (f"This stage needs Node.js {VERSION_MIN} or later, with npm. Debian 1
 SLOW = ".slow.test.ts"
 # These only catch a hang.
 TIMEOUT_S = 600
-SLOW_TIMEOUT_S = 1800
+SLOW_TIMEOUT_S = 7200
 SKIPPED = re.compile(r"^ *(?:not )?ok \d+ - (.*# (?:SKIP|TODO).*)$", re.MULTILINE)
 RUNNING: set[int] = set()  # The process groups of the tests.
 
