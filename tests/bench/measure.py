@@ -30,6 +30,8 @@ from typing import Any
 import peers
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(TOP / "tests/support"))
+from clusters.demo import Demo  # noqa: E402
 
 
 class Sizes:
@@ -64,16 +66,12 @@ class Cluster:
             key.write_text(os.urandom(32).hex())
         # The backup has a benchmark of its own, and earlier releases have none.
         usage = subprocess.run([self.ctl, "demo", "up", "--help"], stdout=subprocess.PIPE, text=True, check=True).stdout
-        self.demo("up", "--node-config", config, *["--no-backup"] * ("--no-backup" in usage), *options)
-        self.state = json.loads(pathlib.Path(self.dir, "demo.json").read_text())
+        self.demo = Demo(self.ctl, self.dir, "--node-config", config, *["--no-backup"] * ("--no-backup" in usage), *options).up()
+        self.state = self.demo.state()
         time.sleep(Sizes.settle_seconds * settle)
 
-    def demo(self, command, *options):
-        subprocess.run([self.ctl, "demo", command, "--dir", self.dir, *options], check=True, stdout=subprocess.DEVNULL,
-                       timeout=180)
-
     def close(self):
-        self.demo("down", "--wipe", "--yes")
+        self.demo.down()
         shutil.rmtree(self.dir)
 
     def measure(self, *arguments, timeout=1200):
@@ -94,9 +92,7 @@ class Cluster:
 
     def control(self, *words):
         """Returns what holdfastctl prints; older ones do not know each command."""
-        access = {"--endpoints": self.state["addresses"]["endpoints"], "--cluster-key-file": self.state["secrets"]["cluster_key_file"]}
-        command = [self.ctl, *words, *(word for pair in access.items() for word in pair)]
-        return subprocess.run(list(map(str, command)), stdout=subprocess.PIPE, text=True, timeout=60, check=False).stdout
+        return self.demo.ctl(*words, status=None).stdout
 
     def placed(self, sale):
         """The number of orders that the cluster has for a sale. They may have come through another gateway."""

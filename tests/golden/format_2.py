@@ -4,7 +4,6 @@
     views(cluster, part)            afterwards: {path: what the gateway answers}
 """
 import datetime
-import json
 import time
 from collections.abc import Callable, Sequence
 
@@ -52,10 +51,7 @@ class Shop:
 
     def report(self, event: str, order: str, payment: str, **more: object) -> str:
         """A payment platform tells of a payment."""
-        event = self.name(event)
-        body = json.dumps({"type": "payment.succeeded", "order_id": order, "payment_id": self.name(payment), "amount": 250,
-                           "currency": "EUR", **more}).encode()
-        answer = self.stage.call("POST", "/v1/payments/events", body, headers=self.stage.signature(event, body))
+        answer = self.stage.pay(order, self.name(event), **{"amount": 250, "payment_id": self.name(payment), **more})
         assert answer.status == 200, answer.body
         return answer.json["outcome"]
 

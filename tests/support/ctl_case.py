@@ -5,7 +5,6 @@ ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_changed_status
 """
 import contextlib
 import glob
-import json
 import os
 import pathlib
 import shutil
@@ -15,9 +14,9 @@ import tempfile
 import unittest
 
 import harness
+import clusters.demo
 from demo_options import demo_options
 from holdfastctl import OK, Holdfastctl, clean_environment
-from private_pg import psql
 
 CTL = os.path.abspath(sys.argv.pop(1)) if len(sys.argv) > 1 else "holdfastctl"
 BUILD = os.path.dirname(os.path.dirname(os.path.dirname(CTL)))
@@ -40,32 +39,12 @@ class Cli(Holdfastctl):
 CLI = Cli(CTL)
 
 
-class Demo(Cli):
-    """A cluster of `demo up` in a directory of its own."""
+class Demo(clusters.demo.Demo):
+    """A cluster in BASE. Commands get only what an operator would set, not all variables of the demo."""
 
     def __init__(self, name, *options):
-        super().__init__(CTL)
-        self.dir = os.path.join(BASE, name)
-        self.options = options
-
-    def demo(self, action, *options, **how):
-        """`holdfastctl demo ACTION` for this directory."""
-        return CLI.ctl("demo", action, "--dir", self.dir, *options, **how)
-
-    def up(self):
-        self.info = json.loads(self.demo("up", *self.options, "-o", "json", "--wait", "120s").stdout)
-        return self
-
-    def processes(self, status=OK):
-        """The rows of `demo status`."""
-        return json.loads(self.demo("status", "-o", "json", status=status).stdout)
-
-    def state(self):
-        with open(os.path.join(self.dir, "demo.json")) as f:
-            return json.load(f)
-
-    def pid(self, name):
-        return self.state()["processes"][name]["pid"]
+        super().__init__(CTL, os.path.join(BASE, name), *options)
+        self.cli = CLI
 
     def environment(self):
         values = {"HOLDFAST_ENDPOINTS": self.info["endpoints"],
@@ -74,18 +53,6 @@ class Demo(Cli):
         if self.info["postgres_url"]:
             values["HOLDFAST_POSTGRES_URL"] = self.info["postgres_url"]
         return values
-
-    def ctl_environment(self):
-        return {**super().ctl_environment(), **self.environment()}
-
-    def sql(self, statement):
-        return psql(self.info["postgres_url"], statement)
-
-    def leader(self):
-        return [n["id"] for n in self.ctl_json("member", "list") if n["leader"]][0]
-
-    def down(self):
-        self.demo("down", "--wipe", "--yes")
 
 
 CLUSTER = Demo("main")

@@ -1,32 +1,30 @@
 """A cluster of `holdfastctl demo up` for tests whose first argument is the build directory."""
 import contextlib
 import os
-import pathlib
-import shlex
 import sys
 import tempfile
 from collections.abc import Iterator, Sequence
 from typing import Any
 
 from clients.web import fetch
+from clusters.demo import Demo
 from demo_options import demo_options
 from gateway_harness import Answer
-from holdfastctl import OK, Holdfastctl, clean_environment
-from private_pg import psql
+from holdfastctl import OK, clean_environment
 
 BUILD = os.path.abspath(sys.argv[1])
 ENVIRONMENT = clean_environment()
 
 
-class Demo(Holdfastctl):
+class ScriptDemo(Demo):
     """The cluster that demo() runs, with the calls of a Cluster and of a Stage."""
-    ctl_timeout_s = 300
+
+    def __init__(self) -> None:
+        super().__init__(BUILD + "/tools/ctl/holdfastctl", "")
+        self.cli = self
 
     def ctl_environment(self) -> dict[str, str]:
         return ENVIRONMENT
-
-    def sql(self, statement: str) -> str:
-        return psql(ENVIRONMENT["HOLDFAST_POSTGRES_URL"], statement, timeout=300)
 
     def expect(self, status: int | None, method: str, path: str, body: object = None, who: str | None = None,
                key: str | None = None, headers: dict[str, str] | None = None, listener: str = "public") -> Answer:
@@ -41,7 +39,7 @@ class Demo(Holdfastctl):
         return fetch(url + path, method, body, {**all_headers, **(headers or {})}, status)
 
 
-DEMO = Demo(BUILD + "/tools/ctl/holdfastctl")
+DEMO = ScriptDemo()
 
 
 def ctl(*arguments: object, status: int = OK) -> Any:
@@ -59,19 +57,10 @@ def bare_demo(*options: object) -> Iterator[str]:
 
     Yields a temporary directory, in which `demo` is the cluster's own."""
     with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base:
-        folder = pathlib.Path(base, "demo")
-        try:
-            ctl("demo", "up", "--dir", folder, "--wait", "120s", *options)
-            words = shlex.split((folder / "env").read_text(), comments=True)
-            ENVIRONMENT.update(word.split("=", 1) for word in words if "=" in word)
+        DEMO.dir, DEMO.options = f"{base}/demo", options
+        with DEMO:
+            ENVIRONMENT.update(DEMO.environment())
             yield base
-        except Exception:
-            for log in sorted(folder.glob("log/*.log")):
-                print(f"--- {log.name} ---", *log.read_text(errors="replace").splitlines()[-25:], sep="\n", flush=True)
-            raise
-        finally:
-            if (folder / "demo.json").exists():
-                ctl("demo", "down", "--dir", folder, "--wipe", "--yes")
 
 
 @contextlib.contextmanager

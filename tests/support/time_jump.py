@@ -26,3 +26,8 @@ class TimeJump:
         self.cluster.wait_ready()
         self.cluster.wait("the gateway reads from the cluster again", lambda: self.cluster.stage.call(
             "GET", "/v1/skus?consistency=strong", who="backend").status == 200)
+
+    def forget_orders(self, ms: int = 2 * DAY_MS) -> None:
+        """Jumps past the retention time, and waits until no order is in memory."""
+        self.forward(ms)
+        self.cluster.wait("the orders have left memory", lambda: self.cluster.node(1).status()["orders"] == 0)

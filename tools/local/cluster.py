@@ -216,6 +216,8 @@ class Cluster(Holdfastctl):
 
 class Load:
     """Threads that place orders through the gateway and ask again, with the same key, until they have an answer."""
+    patience_s = PATIENCE_S
+    no_answer = (OSError, ValueError, EOFError)
 
     def __init__(self, cluster, sale, sku, threads=4, pause_s=0.01):
         self.cluster, self.sale, self.sku, self.pause_s = cluster, sale, sku, pause_s
@@ -224,13 +226,17 @@ class Load:
         self.placed = {}      # key -> order id, acknowledged
         self.refused = {}     # problem code -> count
         self.retries = 0
+        self.failed = []       # what ended a thread
         self.latencies_s = []  # from the first attempt to the acknowledgement
         self.times = []        # of acknowledgements, monotonic
         self.threads = [threading.Thread(target=self._run, args=(i,), daemon=True) for i in range(threads)]
 
-    def __enter__(self):
+    def start(self):
         for t in self.threads:
             t.start()
+
+    def __enter__(self):
+        self.start()
         self.wait_for(1)
         return self
 
@@ -240,45 +246,52 @@ class Load:
     def stop(self):
         self.stopping.set()
         for t in self.threads:
-            t.join(2 * PATIENCE_S)
+            t.join(2 * self.patience_s)
             assert not t.is_alive(), "a caller never got an answer"
+        assert not self.failed, self.failed[0]
 
     def wait_for(self, count):
         """Until so many more orders are acknowledged."""
         target = len(self.times) + count
-        self.cluster.wait(f"{count} more orders acknowledged", lambda: len(self.times) >= target)
+        self.cluster.wait(f"{count} more orders acknowledged", lambda: len(self.times) >= target or self.failed)
+        assert not self.failed, self.failed[0]
 
-    def _attempt(self, key, user):
-        try:
-            answer = self.cluster.stage.place(self.sale, user, key, self.sku, reset=True)
-            return answer.status, answer.json or {}
-        except (OSError, ValueError, EOFError):
-            return 0, {}
+    def ask(self, send):
+        """Calls send until it returns a final answer."""
+        end = time.monotonic() + self.patience_s
+        while True:
+            try:
+                answer = send()
+                if answer.status in (200, 201) or (400 <= answer.status < 500 and answer.status != 429):
+                    return answer
+            except self.no_answer:
+                answer = None
+            with self.lock:
+                self.retries += 1
+            assert time.monotonic() < end, f"no answer: {answer and (answer.status, answer.body)}"
+            time.sleep(0.05)
+
+    def order(self, number, key):
+        """One step of the thread with this number. Returns the answer."""
+        begun = time.monotonic()
+        answer = self.ask(lambda: self.cluster.stage.place(self.sale, f"user-{number}", key, self.sku, reset=True))
+        with self.lock:
+            if answer.status < 400:
+                self.placed[key] = answer.json["order_id"]
+                self.latencies_s.append(time.monotonic() - begun)
+                self.times.append(time.monotonic())
+            else:
+                code = (answer.json or {}).get("code", str(answer.status))
+                self.refused[code] = self.refused.get(code, 0) + 1
+        return answer
 
     def _run(self, number):
-        user = f"user-{number}"
-        while not self.stopping.is_set():
-            key = uuid.uuid4().hex
-            begun = time.monotonic()
-            while True:
-                status, answer = self._attempt(key, user)
-                if status in (200, 201):
-                    with self.lock:
-                        self.placed[key] = answer["order_id"]
-                        self.latencies_s.append(time.monotonic() - begun)
-                        self.times.append(time.monotonic())
-                    break
-                if 400 <= status < 500 and status != 429:
-                    with self.lock:
-                        code = answer.get("code", str(status))
-                        self.refused[code] = self.refused.get(code, 0) + 1
-                    break
-                with self.lock:
-                    self.retries += 1
-                if time.monotonic() - begun > PATIENCE_S:
-                    raise AssertionError(f"no answer to {key}: {status} {answer}")
-                time.sleep(0.05)
-            time.sleep(self.pause_s)
+        try:
+            while not self.stopping.is_set():
+                self.order(number, uuid.uuid4().hex)
+                time.sleep(self.pause_s)
+        except Exception as error:  # stop and wait_for report it
+            self.failed.append(f"caller {number}: {error!r}")
 
     def longest_gap_s(self):
         """Between two acknowledgements: how long nobody was served."""

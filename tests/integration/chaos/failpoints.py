@@ -33,7 +33,7 @@ import uuid
 
 import harness  # noqa: F401
 import failpoints
-from cluster import Cluster
+from cluster import Cluster, Load
 from failpoints_build import PROGRAMS, make
 from private_pg import PrivatePostgres
 from relay_stage import SECRET, Receiver, Relay
@@ -85,86 +85,33 @@ def fired_lines(process, name="", seen=0):
     return [line for line in process.lines[seen:] if re.search(pattern, line)]
 
 
-class Load:
-    """Callers that place orders and pay, cancel or forget them; each asks again until it has an answer."""
+class PayingLoad(Load):
+    """Callers that also pay, cancel or forget their orders."""
+    patience_s = 90
+    no_answer = (*Load.no_answer, AssertionError)  # The gateway may end in the middle of a response.
 
-    def __init__(self, cluster, sale, sku, seed, threads=3):
-        self.cluster, self.sale, self.sku, self.seed = cluster, sale, sku, seed
-        self.lock = threading.Lock()
-        self.stopping = threading.Event()
-        self.placed, self.settled = {}, {}  # key -> order id; order id -> status, as acknowledged
-        self.answers = 0
-        self.failed = []
-        self.threads = [threading.Thread(target=self._run, args=(i,), daemon=True) for i in range(threads)]
-        for t in self.threads:
-            t.start()
+    def __init__(self, cluster, sale, sku, seed):
+        super().__init__(cluster, sale, sku, threads=3, pause_s=0)
+        self.chances = [random.Random(f"{seed}/{sale}/{number}") for number in range(len(self.threads))]
+        self.settled = {}  # order id -> status, as acknowledged
+        self.start()
 
-    def stop(self):
-        self.stopping.set()
-        for t in self.threads:
-            t.join(120)
-            assert not t.is_alive(), "a caller never got an answer"
-        assert not self.failed, self.failed[0]
-
-    def wait_for(self, count):
-        target = self.answers + count
-        self.cluster.wait(f"{count} more answers", lambda: self.answers >= target or self.failed)
-        assert not self.failed, self.failed[0]
-
-    def _ask(self, send):
-        """Until there is an answer that is final."""
-        end = time.monotonic() + 90
-        while True:
-            try:
-                answer = send()
-                if answer.status < 500 and answer.status != 429:
-                    return answer
-            except (OSError, EOFError, ValueError, AssertionError):
-                answer = None  # the gateway is gone, or went in the middle of it
-            if time.monotonic() > end:
-                raise AssertionError(f"no answer: {answer and (answer.status, answer.body)}")
-            time.sleep(0.03)
-
-    def _run(self, number):
-        chance = random.Random(f"{self.seed}/{self.sale}/{number}")
-        try:
-            while not self.stopping.is_set():
-                self._order(f"user-{number}", chance)
-        except Exception as e:  # told to whoever waits for us
-            self.failed.append(f"caller {number}: {e!r}")
-
-    def _order(self, user, chance):
-        stage, key = self.cluster.stage, uuid.uuid4().hex
-        answer = self._ask(lambda: stage.place(self.sale, user, key, sku=self.sku))
-        if answer.status != 201:
-            raise AssertionError(f"order refused: {answer.status} {answer.body!r}")
-        order = answer.json["order_id"]
-        with self.lock:
-            self.placed[key] = order
-            self.answers += 1
-        what = chance.random()
+    def order(self, number, key):
+        stage, answer = self.cluster.stage, super().order(number, key)
+        assert answer.status == 201, f"order refused: {answer.status} {answer.body!r}"
+        order, what = answer.json["order_id"], self.chances[number].random()
         if what < 0.5:
-            answer = self._ask(lambda: stage.pay(order, f"pay-{key}", 250))
+            answer = self.ask(lambda: stage.pay(order, f"pay-{key}", 250))
         elif what < 0.7:
-            answer = self._ask(lambda: stage.call("POST", f"/v1/orders/{order}/cancel", who="backend", key=f"no-{key}"))
+            answer = self.ask(lambda: stage.call("POST", f"/v1/orders/{order}/cancel", who="backend", key=f"no-{key}"))
         else:
             return
         assert answer.status in (200, 409), (answer.status, answer.body)  # 409: it had expired
         if answer.status == 200:
-            with self.lock:
-                self.settled[order] = answer.json["status"]
-                self.answers += 1
+            self.settled[order] = answer.json["status"]
 
     def listed(self):
-        orders, cursor = {}, ""
-        while True:
-            page = self.cluster.stage.expect(
-                200, "GET", f"/v1/orders?sale_id={self.sale}&limit=500&consistency=strong"
-                + (f"&cursor={cursor}" if cursor else ""), who="backend").json
-            orders.update({o["order_id"]: o["status"] for o in page["items"]})
-            cursor = page.get("next_cursor")
-            if not cursor:
-                return orders
+        return {o["order_id"]: o["status"] for o in self.cluster.stage.items(f"/v1/orders?sale_id={self.sale}")}
 
     def check(self):
         self.stop()
@@ -199,7 +146,7 @@ class Campaign:
         self.sales += 1
         sale, sku = f"S{self.sales}", f"A{self.sales}"
         self.cluster.shop(sale, sku, 1000000, payment_timeout_ms=PAYMENT_TIMEOUT_MS, late_payment="refund")
-        self.load = Load(self.cluster, sale, sku, self.seed)
+        self.load = PayingLoad(self.cluster, sale, sku, self.seed)
         self.load.wait_for(5)
 
     def close_sale(self):

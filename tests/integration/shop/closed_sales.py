@@ -108,8 +108,7 @@ def test_sale_put_names_cheaper_sales_with_the_command_that_ends_them(shop):
 def test_orders_leave_after_the_corrected_closing_time(shop):
     assert "orders-max" in shop.created.stderr
     shop.follow(shop.ctl("user", "erase", "ann", "--yes", "--postgres-url", shop.url, status=4))
-    shop.time.forward(DAY_MS + HOUR_MS)
-    shop.cluster.wait("the orders have left memory", lambda: shop.cluster.node(1).status()["orders"] == 0)
+    shop.time.forget_orders(DAY_MS + HOUR_MS)
     shop.ctl("user", "erase", "ann", "--yes", "--postgres-url", shop.url)
     for user in "di", "ed":
         shop.ctl("order", "pay", shop.orders[user], "--accept-late")

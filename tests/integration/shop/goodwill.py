@@ -46,10 +46,6 @@ class Shop:
         wait_persisted(self.cluster)
         return self.database.sql(query, self.url).splitlines()
 
-    def forget(self):
-        self.time.forward(2 * DAY_MS)
-        self.cluster.wait("the orders have left memory", lambda: self.cluster.node(1).status()["orders"] == 0)
-
 
 def test_refusals(shop):
     order = shop.orders["ann"]
@@ -77,7 +73,7 @@ def test_the_mark_is_stored(shop):
 def test_returns_days_later(shop):
     shop.time.forward(DAY_MS)
     shop.cluster.wait("the strikes", lambda: len(shop.get("/v1/denylist")["items"]) == 2)
-    shop.forget()
+    shop.time.forget_orders()
     assert shop.get(f"/v1/orders/{shop.orders['ann']}")["goodwill_amount"] == 2000
     marked = shop.post("ann", "refund", SHIRT)
     assert marked["refunded_now"] == 3000 and "deduction" not in marked, marked

@@ -11,7 +11,7 @@ from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
-from time_jump import DAY_MS, TimeJump
+from time_jump import TimeJump
 
 BUILD = harness.build()
 ORDERS_MAX = 48
@@ -34,11 +34,7 @@ class Shop:
                 order = self.stage.place(f"old{day}", user, user).json["order_id"]
                 assert self.stage.pay(order, f"pay-{order}", 250).status == 200
                 self.owners[order] = user
-            self.forget()
-
-    def forget(self):
-        self.time.forward(2 * DAY_MS)
-        self.cluster.wait("the orders have left memory", lambda: self.in_memory() == 0)
+            self.time.forget_orders()
 
     def in_memory(self):
         return self.cluster.node(1).status()["orders"]
@@ -75,7 +71,7 @@ def test_strangers_recall_nothing(shop):
 
     assert shop.post(order, "cancel", None, f"user:{shop.owners[order]}").code == "ORDER_NOT_CANCELLABLE"
     assert shop.in_memory() == 1
-    shop.forget()
+    shop.time.forget_orders()
 
 
 def test_recalled_orders_make_room(shop):

@@ -10,23 +10,19 @@ import tempfile
 
 import harness  # noqa: F401
 import programs
+from clusters.demo import Demo
 from earlier_build import build_of
 from processes import wait_until
 from stand import Stand
-from upgrade_demo import ctl
 
 
 def check_demo(mixed, new):
     with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base:
-        folder = base + "/demo"
-        try:
-            ctl(new, folder, "demo", "up", "--dir", folder, "--bin", mixed, "--nodes", "1", "--no-postgres", "--wait", "120s")
-            ctl(new, folder, "sku", "put", "A")
-            log = pathlib.Path(folder, "log/backup.log")
+        with Demo(programs.path(new, "holdfastctl"), f"{base}/demo", "--bin", mixed, "--nodes", "1", "--no-postgres") as demo:
+            demo.ctl_json("sku", "put", "A")
+            log = pathlib.Path(demo.dir, "log/backup.log")
             for line in ("only snapshots are saved", "verified "):
                 assert wait_until(lambda line=line: line in log.read_text(encoding="utf-8")), log.read_text(encoding="utf-8")
-        finally:
-            ctl(new, folder, "demo", "down", "--dir", folder, "--wipe", "--yes")
 
 
 def check_fault_tool(mixed):

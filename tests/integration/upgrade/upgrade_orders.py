@@ -6,7 +6,6 @@ Usage: upgrade_orders.py OLD NEW_BUILD    (see upgrade_rolling.py)
 Before the raise, the new programs refuse what needs format 5 and answer payment events as the old ones did. Afterwards, the
 orders of the old release get extras and are exchanged, including those that have left memory.
 """
-import json
 import pathlib
 import sys
 import time
@@ -51,9 +50,7 @@ class Orders(Shop):
 
     def report(self, name: str, **more: object) -> dict:
         self.calls += 1
-        body = json.dumps({"type": "payment.succeeded", "order_id": self.ids[name], "payment_id": name, "amount": 250,
-                           "currency": "EUR", **more}).encode()
-        answer = self.stage.call("POST", "/v1/payments/events", body, headers=self.stage.signature(f"evt-{self.calls}", body))
+        answer = self.stage.pay(self.ids[name], f"evt-{self.calls}", **{"amount": 250, "payment_id": name, **more})
         assert answer.status == 200, answer.body
         return answer.json
 

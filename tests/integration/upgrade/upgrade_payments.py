@@ -6,7 +6,6 @@ Usage: upgrade_payments.py OLD NEW_BUILD    (see upgrade_rolling.py)
 PostgreSQL's schema first, then node by node, then the gateway, then the format. Orders and payments of before stay what
 they are, and the audit is right at each step.
 """
-import json
 import pathlib
 import sys
 import time
@@ -28,10 +27,7 @@ class Shop:
 
     def report(self, event, order, payment=None, amount=250, currency="EUR"):
         """Status and body of the answer."""
-        body = json.dumps({"type": "payment.succeeded", "order_id": order, "amount": amount, "currency": currency,
-                           **({"payment_id": payment} if payment else {})}).encode()
-        stage = self.cluster.stage
-        answer = stage.call("POST", "/v1/payments/events", body, headers=stage.signature(event, body))
+        answer = self.cluster.stage.pay(order, event, amount, currency, **({"payment_id": payment} if payment else {}))
         return answer.status, answer.json
 
     def status(self, order):
