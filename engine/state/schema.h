@@ -16,12 +16,6 @@
 #ifndef ENGINE_SCHEMA_H
 #define ENGINE_SCHEMA_H
 
-#ifdef ENGINE_TEST_TABLES /* rows of a test that builds the engine with tables of its own */
-#include ENGINE_TEST_TABLES
-#else
-#define TEST_TABLES(KEPT, SLAB, SIDE)
-#endif
-
 /* clang-format off */
 #define STATE_TABLES(KEPT, SLAB, SIDE) \
     /*   id  name       struct     records per block, records, link, format */ \
@@ -89,8 +83,7 @@
     SIDE(61, SKU_ADDITIONS, sku_additions, 4, SKU, 7) \
     SIDE(62, SALE_COURSE,   sale_course,   16, SALE, 7) \
     SIDE(63, MEMBER_PAST,   member_past,   32, MEMBER, 7) \
-    SLAB(64, LONG_REFUND,   long_refund,   1, LONG_REFUNDS_MAX + 1, link, 8) \
-    TEST_TABLES(KEPT, SLAB, SIDE)
+    SLAB(64, LONG_REFUND,   long_refund,   1, LONG_REFUNDS_MAX + 1, link, 8)
 /* clang-format on */
 
 #define KEPT_ID(id, NAME, record, per_block, records, format)       TABLE_##NAME = (id),
