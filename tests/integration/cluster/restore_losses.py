@@ -30,8 +30,6 @@ RUNBOOK = (harness.ROOT / "docs/operations/backup-and-restore.md").read_text(enc
 class Losses(unittest.TestCase):
     def setUp(self):
         self.database = self.enterContext(PrivatePostgres())
-        if self.database.url is None:
-            self.skipTest("PostgreSQL is not installed")
         self.postgres = ["--postgres-url", self.latin1() if "extras" in self.id() else self.database.url]
         self.options = [*self.postgres, "--shards", "4"]
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)

@@ -95,7 +95,7 @@ class Contexts(unittest.TestCase):
     def test_a_whole_cluster(self):
         """A context without a database has none: not that of the cluster which the shell is for."""
         self.add("a", 1)
-        other = {"HOLDFAST_POSTGRES_URL": "postgresql://127.0.0.1:6/other?connect_timeout=1"}
+        other = {"HOLDFAST_POSTGRES_URL": "postgresql://u@127.0.0.1:6/other?connect_timeout=1"}
         self.ctl("--context", "a", "migrate", "status", status=USAGE, says="no database specified", **other)
         self.ctl("migrate", "status", status=UNREACHABLE, says="127.0.0.1", **other)
         self.write("url", "postgresql://u:secret@127.0.0.1:7/mine?connect_timeout=1\n")
