@@ -20,7 +20,7 @@ PROGRAMS = ("cat", "cksum", "cut", "dirname", "mkdir", "rm", "sed")  # All that 
 # It has no images, volumes or containers, and the command in a container exits with 7.
 ENGINE = """(IFS='|'; echo "$*") >>"$0.calls"
             case $* in *inspect*) exit 1 ;; *keep-ports*) echo 7501 7502 7503 ;; *pgrep*) echo 0 ;;
-                       build* | *share | *infinity) ;; run* | exec*) exit 7 ;; esac"""
+                       *'test -e'*) [ ! -e "$0.blind" ] ;; build* | *share | *infinity) ;; run* | exec*) exit 7 ;; esac"""
 
 
 class Mac(unittest.TestCase):
@@ -71,7 +71,7 @@ class Mac(unittest.TestCase):
         for names, *words in (("default", "tools/test"), ("quick", "tools/test", "--yes", "--quick"),
                               ("lint faults", "tools/test", "--stage", "lint", "--stage=faults"), ("node", "integrations/demo")):
             self.run_command(7, *words)
-            build, run = self.calls()[-2:]
+            build, _, run = self.calls()[-3:]
             self.assertIn(f"|NAMES={names}|", build)
             self.assertTrue(run.endswith(f"|{self.top}/{'|'.join(words)}"), run)
             self.assertIn("|--env|HOLDFAST_POSTGRES_URL|", run)  # Other users can read arguments, so the value is not one.
@@ -82,6 +82,17 @@ class Mac(unittest.TestCase):
         start, = (call for call in self.calls() if "--detach" in call)
         self.assertEqual((start.count("--publish"), start.count("--publish|127.0.0.1:750")), (3, 3))
         self.assertRegex(self.calls()[-1], r"^rm\|--force\|holdfast-demo-\d+$")
+
+    def test_a_folder_that_the_engine_cannot_see_is_named(self):
+        self.install("docker", ENGINE)
+        (self.bin / "docker.blind").touch()
+        for command in COMMANDS:
+            self.assertIn(f"that sees {self.top}", self.run_command(1, command))
+
+    def test_a_container_of_an_older_image_is_replaced(self):
+        self.install("docker", f"case $* in *Config.Image*) echo older; exit ;; esac\n{ENGINE}")
+        self.run_command(7, "tools/demo")
+        self.assertRegex("\n".join(self.calls()), r"(?s)\|demo\|down\|.*\nrm\|.*--detach")
 
     def test_a_native_demo_is_not_overwritten(self):
         self.install("docker", ENGINE)
