@@ -534,7 +534,7 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("sku", "adjust", "A", "+3")
         self.assertEqual(self.sellable("shop"), 2)
 
-    def test_a_lost_write_off_is_not_taken_for_preorders(self):
+    def test_a_count_corrects_a_lost_write_off_of_ordered_units(self):
         self.open_preorders(2)
         first = self.order("a")
         self.pay(first)
@@ -542,9 +542,11 @@ class Losses(unittest.TestCase):
         self.pay(self.order("b"))
         self.cluster.ctl("sku", "write-off", "A", "1", "--reason", "broken", "--yes")
         self.repeat(self.lose()[1])
-        self.assertEqual([row["details"] for row in self.resume() if row["kind"] == "stock"], [{"units": 2, "missing": 1}])
+        self.assertEqual([row["details"] for row in self.resume() if row["kind"] == "stock"], [{"units": 2, "oversold": 1}])
         self.cluster.ctl("order", "refund", first)
         self.cluster.ctl("sku", "adjust", "A", "+1")
+        self.wait_persisted()
+        self.cluster.ctl("sku", "count", "A", "2")
         self.assertEqual(self.sellable("shop"), 1)
 
     def test_a_delivery_and_a_count_after_two_losses_of_preorders(self):

@@ -35,7 +35,6 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .units = json_object(),
                          .returned = json_object(),
                          .held_back = json_object(),
-                         .missing = json_object(),
                          .short_skus = json_object(),
                          .rows = json_array()};
 }
@@ -46,8 +45,7 @@ void losses_close(struct losses *l)
                            l->eligibilities, l->entries,    l->units,         l->held_back,
                            l->short_skus,    l->rows,       l->lost_parts,    l->absent,
                            l->payments,      l->allowances, l->expected,      l->returned,
-                           l->restocking,    l->strays,     l->stray_names,   l->stray_changes,
-                           l->missing};
+                           l->restocking,    l->strays,     l->stray_names,   l->stray_changes};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

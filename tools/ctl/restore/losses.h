@@ -64,7 +64,6 @@ struct losses {
     json_t *units;      /* SKU: by how much the losses changed its available units */
     json_t *returned;   /* SKU: the units that listed commands take out of restored orders */
     json_t *held_back;  /* SKU: the units of lost orders */
-    json_t *missing;    /* SKU: the units that lost write-offs took from orders */
     json_t *short_skus; /* SKU: the units that could not be taken off sale */
     json_t *rows;       /* the list */
     json_t *expected;   /* array of rows, each with an audit entry that its command makes */

@@ -83,66 +83,27 @@ static bool oversells(const struct losses *l, const struct sku_loss *s, int64_t 
 {
     const Holdfast__Sku *sku = s->before->skus->items[0];
     return format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS) &&
-           ((s->held > 0 && units > sku->available && units > losses_number(l->missing, s->id)) ||
-            units > sku->received);
-}
-
-static void prepare_write_off(const struct losses *l, struct sku_loss *s, int64_t units,
-                              const char *step)
-{
-    struct command *c = begin_command(l, s, step);
-    c->kind = COMMAND_STOCK_WRITE_OFF;
-    c->stock_write_off.sku = str_from(s->id);
-    c->stock_write_off.reason = STR_LITERAL(REASON);
-    c->stock_write_off.units = units;
-}
-
-static void prepare_adjustment(const struct losses *l, struct sku_loss *s, int64_t units,
-                               const char *step)
-{
-    struct command *c = begin_command(l, s, step);
-    c->kind = COMMAND_STOCK_ADJUST;
-    c->stock_adjust.sku = str_from(s->id);
-    c->stock_adjust.reason = STR_LITERAL(REASON);
-    c->stock_adjust.delta = -units;
+           ((s->held > 0 && units > sku->available) || units > sku->received);
 }
 
 /* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
  * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
-static bool may_write_off(const struct losses *l, const struct sku_loss *s)
-{
-    return l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
-           losses_number(l->returned, s->id) == 0;
-}
-
 static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t units,
                             const char *step)
 {
-    if (may_write_off(l, s) && !oversells(l, s, units)) {
-        prepare_write_off(l, s, units, step);
+    struct command *c = begin_command(l, s, step);
+    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
+        losses_number(l->returned, s->id) == 0 && !oversells(l, s, units)) {
+        c->kind = COMMAND_STOCK_WRITE_OFF;
+        c->stock_write_off.sku = str_from(s->id);
+        c->stock_write_off.reason = STR_LITERAL(REASON);
+        c->stock_write_off.units = units;
     } else {
-        prepare_adjustment(l, s, units, step);
+        c->kind = COMMAND_STOCK_ADJUST;
+        c->stock_adjust.sku = str_from(s->id);
+        c->stock_adjust.reason = STR_LITERAL(REASON);
+        c->stock_adjust.delta = -units;
     }
-}
-
-/* The part of a removal that gets its own write-off, so that units that were missing do not become oversold. */
-static int64_t missing_part(const struct losses *l, const struct sku_loss *s)
-{
-    int64_t missing = losses_number(l->missing, s->id);
-    bool is_split = format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS) &&
-                    may_write_off(l, s) && s->held > 0 && missing < -s->sum;
-    return is_split ? missing : 0;
-}
-
-static enum ctl_exit take_missing_part(struct losses *l, struct sku_loss *s, int64_t units)
-{
-    prepare_write_off(l, s, units, "hold-missing");
-    enum ctl_exit rv = losses_submit(l, &s->command, &s->reply);
-    if (rv != CTL_OK || s->reply.result != RESULT_INSUFFICIENT_STOCK) {
-        return rv;
-    }
-    prepare_adjustment(l, s, units, "hold-rest"); /* The lost orders themselves lacked them. */
-    return losses_submit(l, &s->command, &s->reply);
 }
 
 /* An earlier run may have sent another command for the step, for example in an older format. Its outcome counts. */
@@ -230,19 +191,13 @@ static enum ctl_exit take_off_sale(struct losses *l, struct sku_loss *skus, size
 {
     for (struct sku_loss *s = skus; s < skus + count; s++) {
         s->command.key = STR_LITERAL("");
-        if (s->before != NULL && missing_part(l, s) > 0) {
-            prepare_adjustment(l, s, -s->sum - missing_part(l, s), "hold");
-        } else if (s->before != NULL && s->sum < 0) {
+        if (s->before != NULL && s->sum < 0) {
             prepare_removal(l, s, -s->sum, "hold");
         }
     }
     enum ctl_exit rv = submit_together(l, skus, count);
-    for (struct sku_loss *s = skus; rv == CTL_OK && s < skus + count; s++) {
-        if (s->before != NULL && missing_part(l, s) > 0 && s->reply.result == RESULT_OK) {
-            rv = take_missing_part(l, s, missing_part(l, s));
-        } else {
-            rv = recall_reply(l, s);
-        }
+    for (size_t i = 0; rv == CTL_OK && i < count; i++) {
+        rv = recall_reply(l, &skus[i]);
     }
     return rv;
 }
@@ -403,18 +358,6 @@ static void count_held_back(struct losses *l, const char *sku, const json_t *cha
     losses_count(l->held_back, sku, held.units);
 }
 
-/* Each entry states how many units were missing after it. */
-static void count_missing(struct losses *l, const char *sku, const json_t *change)
-{
-    if (strcmp(losses_text(change, "kind"), "write_off") == 0) {
-        losses_count(l->missing, sku, -losses_number(change, "change"));
-    }
-    int64_t surplus = losses_number(l->missing, sku) - losses_number(change, "missing");
-    if (surplus > 0) {
-        losses_count(l->missing, sku, -surplus);
-    }
-}
-
 enum ctl_exit losses_settle_stock(struct losses *l)
 {
     json_t *value;
@@ -436,7 +379,6 @@ enum ctl_exit losses_settle_stock(struct losses *l)
         }
         losses_count(l->units, sku, losses_number(change, "change"));
         count_held_back(l, sku, change);
-        count_missing(l, sku, change);
         json_t *row =
             losses_add(l, "stock_change", sku, LOSS_NONE,
                        "%s of %+" PRId64 " by %s%s%s; it is included in the SKU's stock row",
