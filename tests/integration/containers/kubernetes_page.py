@@ -48,7 +48,9 @@ class Installation:
         self.reader.follow("Sell something", self.folder)
         self.wait_until_ready()
         self.shop = Shop(lambda: self.kubelet.containers["holdfast-0"], self.gateway, "shop.example",
-                         *((self.folder / "secrets" / name).read_text(encoding="utf-8") for name in ("tls.crt", "shop.key")))
+                         *((self.folder / "secrets" / name).read_text(encoding="utf-8") for name in ("tls.crt", "shop.key")),
+                         self.reader.home / "paid")
+        self.shop.subscribe()
 
     def docker(self, arguments: list[str], _: str, streams: list[int]) -> int:
         assert arguments[:3] == ["run", "--rm", "holdfast"], arguments

@@ -4,6 +4,7 @@ It refuses every key of a service that it does not know, so that the compose fil
 """
 import contextlib
 import pathlib
+import shutil
 import socket
 import subprocess
 import threading
@@ -15,7 +16,7 @@ from container.runtime import Container, Machine, Sandbox, Spec, wait_for
 KEYS = {"image", "hostname", "mem_limit", "read_only", "tmpfs", "volumes", "network_mode", "environment", "healthcheck",
         "stop_grace_period", "command", "depends_on", "ports", "ulimits", "profiles",
         "cap_drop", "security_opt",  # always in force for a user other than root
-        "build", "pull_policy", "restart", "shm_size", "init"}  # not tested
+        "build", "pull_policy", "restart", "shm_size", "init"}  # left to the stage `docker`
 
 
 def pipe(source: socket.socket, target: socket.socket) -> None:
@@ -26,9 +27,9 @@ def pipe(source: socket.socket, target: socket.socket) -> None:
 
 
 class Compose:
-    def __init__(self, machine: Machine, file: pathlib.Path) -> None:
-        self.machine, self.services = machine, yaml.safe_load(file.read_text(encoding="utf-8"))["services"]
-        self.folder = file.parent
+    def __init__(self, machine: Machine, folder: pathlib.Path) -> None:
+        self.machine, self.folder = machine, folder
+        self._read_file()
         self.containers: dict[str, Container] = {}
         for name, service in self.services.items():
             assert service.keys() <= KEYS, service.keys() - KEYS
@@ -36,6 +37,9 @@ class Compose:
                 *address, published, target = port.split(":")
                 listener = socket.create_server(("".join(address), int(published)))
                 threading.Thread(target=self._forward, args=(listener, name, int(target)), daemon=True).start()
+
+    def _read_file(self) -> None:
+        self.services = yaml.safe_load((self.folder / "compose.yaml").read_text(encoding="utf-8"))["services"]
 
     def _forward(self, listener: socket.socket, name: str, port: int) -> None:
         while True:
@@ -50,6 +54,16 @@ class Compose:
 
     def volume(self, name: str) -> pathlib.Path:
         return self.machine.folder / f"volume-{name}"
+
+    def remove_volume(self, name: str) -> None:
+        shutil.rmtree(self.volume(name))
+
+    def has_container(self, name: str) -> bool:
+        return name in self.containers
+
+    def incarnation(self, name: str) -> str:
+        """Changes whenever the service starts."""
+        return self.containers[name].sandbox.address
 
     def create(self, name: str, command: list[str] | None = None, streams: list[int] | None = None,
                directory: str = "/") -> Container:
@@ -101,6 +115,7 @@ class Compose:
             assert self.containers[name].stop(grace_s) == 0, f"{name} did not stop cleanly within {grace_s} s"
 
     def docker(self, arguments: list[str], _: str, streams: list[int]) -> int:
+        self._read_file()
         stdio = dict(zip(("stdin", "stdout", "stderr"), streams))
         services = [name for name, service in self.services.items() if "profiles" not in service]
         if arguments[1] == "--profile":

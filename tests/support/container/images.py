@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Builds the images for the stage `containers`, and unpacks each into BUILD/containers/NAME. It needs root.
+"""Builds the images for the stages `containers` and `docker`, and unpacks each into BUILD/containers/NAME. It needs root.
 
     images.py BUILD
 
@@ -66,13 +66,17 @@ def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, contex
     (folder / name / "config.json").write_text(json.dumps(config), encoding="utf-8")
 
 
+def enter_namespace() -> None:
+    if ENTERED not in os.environ:  # Buildah's mounts end with this namespace.
+        os.execvpe("unshare", ["unshare", *unshare_mounts(), sys.executable, *sys.argv], {**os.environ, ENTERED: "1"})
+
+
 def main() -> None:
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     if not can_make_namespaces():
         return  # The tests report that they are skipped.
-    if ENTERED not in os.environ:  # Buildah's mounts end with this namespace.
-        os.execvpe("unshare", ["unshare", *unshare_mounts(), sys.executable, *sys.argv], {**os.environ, ENTERED: "1"})
+    enter_namespace()
     folder = pathlib.Path(sys.argv[1]).resolve() / "containers"
     (folder / "tmp").mkdir(parents=True, exist_ok=True)
     base = make_base(folder)

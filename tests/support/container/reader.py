@@ -24,8 +24,13 @@ sys.exit(int(test.recv(16)))
 
 
 class Reader:
-    def __init__(self, page: pathlib.Path, home: pathlib.Path, stand_ins: dict[str, StandIn]) -> None:
+    def __init__(self, page: pathlib.Path, home: pathlib.Path, stand_ins: dict[str, StandIn], user: str = "") -> None:
         self.text, self.home, self.stand_ins = page.read_text(encoding="utf-8"), home, stand_ins
+        self.shell = ["bash", "-euo", "pipefail", "-c"]
+        if user:
+            self.shell[:0] = ["setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups"]
+        if not stand_ins:
+            return
         (home / "bin").mkdir(parents=True)
         for name in stand_ins:
             (home / "bin" / name).write_text(CALLER.format(python=sys.executable, path=str(home / "calls")), encoding="utf-8")
@@ -62,7 +67,7 @@ class Reader:
     def run(self, script: str, folder: pathlib.Path) -> "subprocess.CompletedProcess[str]":
         """Stops at the first command that fails. Standard error is in stdout."""
         environment = {"PATH": f"{self.home}/bin:{os.environ['PATH']}", "HOME": str(self.home), "LC_ALL": "C.UTF-8"}
-        return subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=folder, env=environment, text=True, check=False,
+        return subprocess.run([*self.shell, script], cwd=folder, env=environment, text=True, check=False,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=900)
 
     def do(self, script: str, folder: pathlib.Path) -> str:

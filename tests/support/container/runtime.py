@@ -27,6 +27,7 @@ from skips import NO_NAMESPACES, can_make_namespaces, skip_all, skip_part
 ADDRESS = "10.0.0.1"  # of the test itself
 GROUP = "CONTAINER_TEST_GROUP"  # the variable that names the test's memory control group
 WITHOUT_IO_URING = pathlib.Path(__file__).resolve().parent.parent / "without_io_uring.py"
+POLL_S = 0.3
 T = typing.TypeVar("T")
 
 
@@ -34,7 +35,7 @@ def wait_for(what: str, probe: Callable[[], T], timeout_s: float = 300) -> T:
     deadline = time.monotonic() + timeout_s
     while not (result := probe()):
         assert time.monotonic() < deadline, f"waited in vain for this: {what}"
-        time.sleep(0.3)
+        time.sleep(POLL_S)
     return result
 
 
@@ -152,7 +153,22 @@ class Spec:
     directory: str = "/"
 
 
-class Container:
+class Runnable:
+    """A container of any engine."""
+
+    def inside(self, command: list[str]) -> list[str]:
+        raise NotImplementedError
+
+    def run(self, *command: str) -> "subprocess.CompletedProcess[str]":
+        return subprocess.run(self.inside(list(command)), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+
+    def output(self, *command: str) -> str:
+        done = self.run(*command)
+        assert done.returncode == 0, f"exit status {done.returncode} of {command}:\n{done.stdout}{done.stderr}"
+        return done.stdout
+
+
+class Container(Runnable):
     """Starts at once. A mount without a source is a tmpfs. Without `streams`, the output goes to log()."""
 
     def __init__(self, on: Machine, image: Image, sandbox: Sandbox, spec: Spec, streams: list[int] | None = None) -> None:
@@ -210,14 +226,6 @@ class Container:
         """The command line that runs a command in this container, as `exec` does."""
         return [*self.prefix, "nsenter", "-t", str(self._first_process()), "-m", "-n", "-u", "-p", "-C", "-r", "-w",
                 *self._as_user(command)]
-
-    def run(self, *command: str) -> "subprocess.CompletedProcess[str]":
-        return subprocess.run(self.inside(list(command)), stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-
-    def output(self, *command: str) -> str:
-        done = self.run(*command)
-        assert done.returncode == 0, f"exit status {done.returncode} of {command}:\n{done.stdout}{done.stderr}"
-        return done.stdout
 
     def is_running(self) -> bool:
         return self.process.poll() is None

@@ -1,26 +1,29 @@
 """What a shop does with an installation in containers: it orders over HTTPS, receives webhooks, and checks the cluster."""
 import http.client
 import http.server
-import itertools
 import json
+import pathlib
 import socket
 import ssl
 import threading
 import time
 from collections.abc import Callable
 
-from container.runtime import ADDRESS, Container, wait_for
+from container.runtime import ADDRESS, Runnable, wait_for
+
+WEBHOOK_PORT = 9000
 
 
 class Shop:
-    """`node` returns a container in which holdfastctl works, and `gateway` an address for HTTPS. The sale `launch` exists."""
+    """`node` returns a container in which holdfastctl works, and `gateway` an address for HTTPS. The sale `launch` exists.
 
-    def __init__(self, node: Callable[[], Container], gateway: Callable[[], tuple[str, int]], domain: str, certificate: str,
-                 key: str) -> None:
+    The file `ledger` lists the paid orders, so that a new Shop continues after a reboot."""
+
+    def __init__(self, node: Callable[[], Runnable], gateway: Callable[[], tuple[str, int]], domain: str, certificate: str,
+                 key: str, ledger: pathlib.Path) -> None:
         self.node, self.gateway, self.domain, self.key = node, gateway, domain, key.strip()
         self.tls = ssl.create_default_context(cadata=certificate)
-        self.buyers = itertools.count(1)
-        self.paid: list[str] = []
+        self.ledger = ledger
         self.events = events = []
 
         class Receiver(http.server.BaseHTTPRequestHandler):
@@ -32,10 +35,12 @@ class Shop:
             def log_message(self, *_: object) -> None:
                 pass
 
-        receiver = http.server.ThreadingHTTPServer((ADDRESS, 0), Receiver)
+        receiver = http.server.ThreadingHTTPServer((ADDRESS, WEBHOOK_PORT), Receiver)
         threading.Thread(target=receiver.serve_forever, daemon=True).start()
+
+    def subscribe(self) -> None:
         wait_for("the shards are created", lambda: self.node().run("holdfastctl", "status").returncode == 0)
-        self.ctl("webhook", "add", "shop", f"http://{ADDRESS}:{receiver.server_port}/", "--type", "order.paid")
+        self.ctl("webhook", "add", "shop", f"http://{ADDRESS}:{WEBHOOK_PORT}/", "--type", "order.paid")
 
     def ctl(self, *words: str) -> str:
         return self.node().output("holdfastctl", *words)
@@ -57,7 +62,7 @@ class Shop:
 
     def place(self) -> str:
         """Retries as a client should, and returns the order's id."""
-        buyer = f"buyer-{next(self.buyers)}"
+        buyer = f"buyer-{time.time_ns()}"
         status, placed = wait_for("an answer to an order", lambda: (answer := self.order(buyer))[0] not in (503, 504) and answer)
         assert status in (200, 201), (status, placed)
         return placed["order_id"]
@@ -66,9 +71,10 @@ class Shop:
         """One more order is placed and paid, and its event arrives. All earlier orders are still paid."""
         order = self.place()
         self.ctl("order", "pay", order)
-        self.paid.append(order)
+        with self.ledger.open("a", encoding="utf-8") as ledger:
+            print(order, file=ledger)
         wait_for("the webhook", lambda: any(order in event for event in self.events))
-        for earlier in self.paid:
+        for earlier in self.ledger.read_text(encoding="utf-8").split():
             assert json.loads(self.ctl("order", "get", earlier, "-o", "json"))["status"] == "paid"
 
     def check_hold(self) -> None:
