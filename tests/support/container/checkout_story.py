@@ -60,9 +60,6 @@ class CheckoutStory(Story):
         commands = self.reader.commands("Restore")
         down, database, recover, up = commands.replace("compose", "compose --profile checkout").splitlines()
         self.do(down)
-        # Without Stripe, /health fails after five minutes, which a slow machine can reach. It has `due` if its database works.
-        replace_in(self.folder / "compose.yaml", "process.exit(answer.ok ?",
-                   "answer.json()).then(health => process.exit('due' in health ?")
         for name in ("data", "postgres", "checkout-postgres"):
             self.compose.remove_volume(name)
         printed = self.do(f"{database} checkout-postgres\n{recover}\n{up}")
