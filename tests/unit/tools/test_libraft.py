@@ -63,6 +63,18 @@ class WithoutBackports(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("Hash Sum mismatch", done.stderr)
 
+    def test_the_package_is_built_without_assertions(self):
+        for name in "raft/src/uv.c", "raft/src/fixture.c", "raft/include/raft.h.in", "debian/copyright":
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / name).touch()
+        (self.folder / "raft/src/raft.c").write_text("#include <assert.h>\nvoid raft_step(int n) { assert(n); }\n")
+        symbols = subprocess.check_output(["bash", "-ec", f"""
+            tar -cf {FILES["upstream"]} raft; tar -cf {FILES["packaging"]} debian
+            "$0" build . amd64; dpkg-deb -x libraft-dev_0.22.1-*.deb root; nm root/usr/lib/*/libraft.a""", SCRIPT],
+            cwd=self.folder, text=True)
+        self.assertIn("T raft_step", symbols)
+        self.assertNotIn("assert", symbols)
+
     def test_no_mirror(self):
         done = self.download(SCRIPT)
         self.assertEqual(done.returncode, 1)
