@@ -35,7 +35,7 @@ static struct {
 
 static const struct option table[] = {
     {"postgres-url", 0, OPTION_TEXT, &given.postgres_url, NULL, "URL",
-     "URL of the database that holds the outbox, without a password", 0, 0},
+     "URL of the database that contains the outbox, without a password", 0, 0},
     {"postgres-url-file", 0, OPTION_TEXT, &given.postgres_url_file, NULL, "FILE",
      "file that contains the database URL; only this user should be able to read it", 0, 0},
     {"listen", 'l', OPTION_TEXT, &given.listen, "127.0.0.1:8090", "ADDR",

@@ -324,8 +324,8 @@ STATE = (
             solution="There is none, because a draw cannot be repeated."),
     Problem("DRAW_LIST_GONE", 410, "The draw's list of entries is no longer available",
             cause="The draw's entries have left the cluster's memory, and PostgreSQL does not have their list. The cluster runs "
-                  "without PostgreSQL, or the entries left memory before data format 7. This says nothing about the fairness "
-                  "of the draw.",
+                  "without PostgreSQL, or the entries left memory under an [older data "
+                  "format](compatibility.md#older-data-formats). This says nothing about the fairness of the draw.",
             solution="[Verify the draw](../guides/waiting-line.md#verify-a-draw) with a copy of the list that was downloaded "
                      "earlier. The draw still shows its seal and its value."),
     Problem("DENYLISTED", 403, "The user is on the denylist",
@@ -403,10 +403,7 @@ STATE = (
             cause="An order line asks for more units than are available, or the available units are due to people in the "
                   "waiting line. For a user's exchange, that includes the entries of other sales and "
                   "[the next sale's stock](payment-rules.md#the-next-sales-stock), which staff can still give out. "
-                  "Nothing was reserved.\n\n"
-                  "In [data format 5](compatibility.md#limitations-of-format-5), a sale with `line_hold_ms` also "
-                  'refuses an entry, or an order with `"if_sold_out": "line"`, for more than the available and unpaid units '
-                  "together, unless there are none. This refusal is not stored under the idempotency key.",
+                  "Nothing was reserved.",
             solution="Order at most `available` units, or try again later, because the units of cancelled and expired orders "
                      'return. Use a new key unless the response has `retry_same_key`. With `"if_sold_out": "line"`, the user '
                      "waits for them in the [waiting line](../guides/waiting-line.md#enter-the-waiting-line)."),
@@ -430,9 +427,9 @@ STATE = (
                     Says("The SKU has only {units} units, including those that are reserved or sold.",
                          ctl="holdfastctl sku get SKU")}, result=15,
             cause="An adjustment would remove reserved or sold units or raise the stock above its maximum, a count found "
-                  "fewer units than orders hold, or a write-off exceeds all units received.",
-            solution="Remove fewer units. If units that orders hold are really gone, write them off with "
-                     "`POST /v1/skus/{sku}/write-off`."),
+                  "fewer units than orders need, or a write-off exceeds all units received.",
+            solution="Remove fewer units. If reserved or sold units are really gone, write them off with `POST "
+                     "/v1/skus/{sku}/write-off`."),
     Problem("ORDER_NOT_PAYABLE", 409, "The order can no longer be paid", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY, PAYMENT_STATE, REVIEW_REASON), result=16,
             cause="The order cannot be paid in its current status, or you confirmed a "
@@ -456,10 +453,9 @@ STATE = (
             cases={"r->detail == CANCEL_ORDER_CLOSED":
                    Says("The shop is shipping this order, so only the shop can cancel it.")}
             | BY_STATUS | {"r->order_status == ORDER_PAID": Says("The order is paid. Refund it instead.")}, result=18,
-            cause="The order is paid or has already ended. From data format 7 on, a user also cannot cancel a free order "
-                  "that the shop has [closed](../guides/exchanges.md#close-an-order-before-you-ship-it). You also get this "
-                  "problem when you retry a successful replacement "
-                  "or partial cancellation without its idempotency key.",
+            cause="The order is paid or has already ended. A user also cannot cancel a free order that the shop has "
+                  "[closed](../guides/exchanges.md#close-an-order-before-you-ship-it). You also get this problem when you "
+                  "retry a successful replacement or partial cancellation without its idempotency key.",
             solution="Refund a paid order instead. If `replaced_by` is present, continue with that order."),
     Problem("ORDER_NOT_REFUNDABLE", 409, "The order has nothing to refund", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY),
@@ -509,7 +505,7 @@ STATE = (
             cases={"r->detail == EXCHANGE_NO_UNITS": Says("The order no longer holds any units."),
                    "r->detail == EXCHANGE_NO_CHANGE": Says("The order already has these units and this user.")} | BY_STATUS,
             result=40,
-            cause="The order is neither paid nor awaiting payment, has already been exchanged, or holds no units. Or it "
+            cause="The order is neither paid nor awaiting payment, has already been exchanged, or has no units left. Or it "
                   "already has the requested units and user. Setting `exchanges_closed` gets this problem if the order has "
                   "been exchanged or replaced.",
             solution="If `replaced_by` is present, send the request for that order."),
@@ -520,9 +516,9 @@ STATE = (
             result=41,
             cause="A user requested an [exchange](routes.md#exchange-an-order) in a sale without `buyer_exchange_until` or "
                   'after that time, or sent `user_id`, `"waive_difference": true` or `"restock": false`. Or the shop has '
-                  "[closed the order to exchanges](../guides/exchanges.md#close-an-order-before-you-ship-it). From data "
-                  "format 7 on, a user also cannot [add free units](../guides/exchanges.md#let-buyers-exchange) unless the sale "
-                  "would give them to a new order.",
+                  "[closed the order to exchanges](../guides/exchanges.md#close-an-order-before-you-ship-it). A user also "
+                  "cannot [add free units](../guides/exchanges.md#let-buyers-exchange) unless the sale would give them to a "
+                  "new order.",
             solution="Make the exchange with a `shop` or `support` key."),
     Problem("PRICE_DIFFERS", 409, "The new units have a different price",
             Says("The new units cost more than those of the order. Nothing was changed.",
@@ -532,11 +528,11 @@ STATE = (
                     CURRENCY),
             cases={"r->amount < 0": Says("The new units cost less than those of the order. Only the shop can make this "
                                          "exchange, because it must refund the difference.")}, result=42,
-            cause="The new units of an exchange cost more than those of the paid order. For a user, cheaper units are "
-                  "refused too, and so is any other price for an unpaid order. If the new units cost more today than was "
-                  "paid, a user can [only swap one SKU for another](../guides/exchanges.md#let-buyers-exchange), without "
-                  "gaining units. From data format 7 on, `difference` includes what [refunds and "
-                  "discounts](../guides/exchanges.md#refunds-and-discounts) leave unpaid. Nothing was changed.",
+            cause="The new units of an exchange cost more than those of the paid order. With a user token, the price must "
+                  "stay the same, whether the order is paid or not. If the new units cost more today than was paid, a user "
+                  "can [only swap one SKU for another](../guides/exchanges.md#let-buyers-exchange), without gaining units. "
+                  "`difference` includes what [refunds and discounts](../guides/exchanges.md#refunds-and-discounts) leave "
+                  "unpaid. Nothing was changed.",
             solution="The shop can repeat the exchange with a new key, and with `waive_difference` if the units cost more. A "
                      "user can [replace an unpaid order](routes.md#replace-an-unpaid-order) instead."),
     Problem("INVALID_PARTS", 422, "The SKU cannot have these parts",
@@ -560,9 +556,9 @@ STATE = (
                         ctl="holdfastctl cluster format")}, result=44,
             cause="The request changes the stock or `low_units` of a SKU that is made of parts. Or it enters a waiting line "
                   "or draw for a SKU that has several different parts, and the cluster has "
-                  "[data format 5](compatibility.md#limitations-of-format-5).",
-            solution="Change the stock of the parts. In data format 5, sell a SKU with several different parts without a "
-                     "waiting line or draw."),
+                  "an [older data format](compatibility.md#older-data-formats).",
+            solution="Change the stock of the parts. For a waiting line or draw, raise the data format, or sell this SKU "
+                     "without one."),
     Problem("LEASE_HELD", 409, "Another owner holds the lease",
             Says("", "Try again at `expires_at`, with a new Idempotency-Key if you send one.", "holdfastctl lease list"),
             fields=(Field("expires_at", "date-time", "r->expires_ms", about="when the lease expires"),), result=20,

@@ -48,8 +48,9 @@ REFUND: Fields = {
     "goodwill": IS_GOODWILL,
     **BY,
     "reason": field(TEXT, "the reason given"),
-    "payment": field(TEXT, "for a refund: the id of the order's payment; absent if the order has none of its own, and in "
-                     "events from before migration 33. PostgreSQL adds it with an update, so a publication of inserts lacks it"),
+    "payment": field(TEXT, "for a refund: the id of the order's payment; absent if the order has none of its own. The field "
+                           "is added by an `UPDATE` of the outbox row, so logical replication that publishes only inserts "
+                           "does not see it"),
 }
 PAYMENT: Fields = {
     "payment!": field(TEXT, "the payment's id"),
@@ -76,7 +77,7 @@ STOCK: Fields = {
     "reserved!": field(INT, "units in unpaid orders"),
     "sold!": field(INT, "units in paid orders"),
     "received!": field(INT, "units received: available + reserved + sold - missing"),
-    "missing!": field(INT, "the written-off units that orders still hold"),
+    "missing!": field(INT, "the written-off units that are still reserved or sold"),
 }
 
 # What several types have in common.

@@ -76,7 +76,8 @@ HEADERS: Fields = {  # of answers
                                 "gateway has seen"),
     "ETag!": field(TEXT, "version of the resource, for If-Match and If-None-Match"),
     "Location!": field(TEXT, "the URL of the new resource", format="uri-reference"),
-    "Holdfast-Order-Status": field("OrderStatus", "on a retried order: its current status, if a node supplies it promptly"),
+    "Holdfast-Order-Status": field("OrderStatus", "on a retried order: its current status, if the gateway can read the order "
+                                                  "in time"),
     "Idempotency-Replayed": {"const": "true", "description": "this is the stored response; nothing was executed again"},
     "Link": field(TEXT, "the URL of the next page (RFC 8288)"),
     "Retry-After": field(INT, "with 429, 503, 504 and refused first tries: the seconds to wait before a retry"),

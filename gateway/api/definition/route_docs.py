@@ -35,7 +35,7 @@ ORDERS = {
 
         A cart always waits for its [confirmation](routes.md#confirm-the-payment-of-an-order), even if it costs nothing.
 
-        In a replacement or an exchange, a SKU that the cart already holds keeps its price if you omit `unit_price`. Only a
+        In a replacement or an exchange, a SKU that the cart already contains keeps its price if you omit `unit_price`. Only a
         replacement can change that price. If the cart has any price above 0, each new SKU must state one.
 
         In other sales, and with a user token, `unit_price` or more than 16 order lines get 400 `INVALID_REQUEST`.
@@ -63,7 +63,7 @@ ORDERS = {
         If no response arrives, or some items have the status 503 or 504, resend the whole batch. A batch counts as one request
         for [rate limits](limits.md#rate-limits).
 
-        A `unit_price` or more than 16 order lines in a sale that is no catalogue make the whole body invalid. An invalid
+        A `unit_price` or more than 16 order lines make the whole body invalid, unless the sale is a catalogue. An invalid
         [cart](routes.md#carts), such as one with two prices for a SKU, gets 400 in its own item, whose `field` is relative to
         that order.
         """,
@@ -79,14 +79,15 @@ ORDERS = {
         Returns the outcome of an [asynchronous order](http-api.md#timeouts-and-asynchronous-orders) to the caller that sent it.
 
         `status` is the order's current status, while the other fields show the order as it was placed. `status`, `user_id` and
-        `goods_amount` are omitted if no node supplies them promptly.
+        `goods_amount` are omitted if the gateway cannot read the order in time.
 
         - A 404 response means that no order has been placed with this key yet. Your order may still be in transit, so resend it
           with the same key and never with a new one.
         - After `not_placed`, or a refusal that [is not stored](http-api.md#which-responses-are-stored), you can resend the same
           request to any gateway. If it succeeds, `state` becomes `placed`.
-        - If the key was already used for a different request, `state` is `refused` with `IDEMPOTENCY_KEY_REUSED`, or the order
-          returns that 422 immediately instead of 202. To learn the outcome of the earlier request, send that request again.
+        - If the key was already used for a different request, `state` is `refused` with `IDEMPOTENCY_KEY_REUSED`.
+          `POST /v1/orders` can also return that problem directly, instead of 202. To learn the outcome of the earlier request,
+          send that request again.
 
         You can query any gateway, but only the one that accepted the order knows that it is pending. The others return 404 for
         a pending order, unless you pass the `until` value of the 202 response as `?until=`.
@@ -156,16 +157,16 @@ ORDERS = {
 
         #### Extras
 
-        Extras need data format 5, and [their guide](../guides/totals.md) has examples. A back end sends `extras` with the
-        order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
+        [Extras](../guides/totals.md) are an order's delivery costs, taxes, fees and discounts. A back end sends `extras` with
+        the order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
         Users and `manager` keys cannot set extras. A [payment event](../guides/payments.md#report-a-payment) can also carry
-        them. From data format 6 on, `extras_version` is the version in which a `PATCH` last changed their amounts, and a
-        payment with an older [`order_version`](../guides/totals.md#reject-an-outdated-checkout) does not replace them.
+        them. `extras_version` is the order's version in which the amounts of the extras last changed. A payment with an older
+        [`order_version`](../guides/totals.md#reject-an-outdated-checkout) normally does not replace them.
 
         The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
-        [checkout](../guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. Unlike
-        the other fields, it is made anew for a retry with the same key, and it is omitted if no node supplies the order
-        promptly.
+        [checkout](../guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. A
+        retry with the same key gets the stored response, but a new `checkout_url`. The URL is omitted if the gateway cannot
+        read the order in time.
         """,
         problems="FORBIDDEN (the role cannot set the field), NOT_FOUND, EXTRAS_FINAL, TOTAL_BELOW_ZERO, "
                  "ORDER_NOT_EXCHANGEABLE, BACKLOG_FULL",
@@ -193,7 +194,7 @@ ORDERS = {
 
         - The units of the old order count as free, both in stock and in the user's limits.
         - Prices, checks and `pay_by` are those of a new order. With a user token, however, the old `pay_by` is kept, so that a
-          buyer cannot hold units indefinitely. Token claims are not checked again.
+          buyer cannot reserve units indefinitely. Token claims are not checked again.
         - If the new order is refused, the old order is unchanged.
 
         Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
@@ -225,14 +226,13 @@ ORDERS = {
     "exchangeOrder": Doc(
         """
         Atomically moves a paid or unpaid order to other units of the same sale, to another user, or both. It also works after
-        the sale has ended, and needs data format 5. Read [the guide](../guides/exchanges.md) before you exchange goods that
-        have been shipped.
+        the sale has ended. Read [the guide](../guides/exchanges.md) before you exchange goods that have been shipped.
 
         A user can send only `lines` of the same price, and only until the sale's `buyer_exchange_until`.
 
         A user cannot exchange an order that has `"exchanges_closed": true`. A `shop`, `support` or `admin` key
         [sets this field](../guides/exchanges.md#close-an-order-before-you-ship-it) to `true` or `false` with
-        `PATCH /v1/orders/{order}`, which needs data format 6. Responses omit it while it is false.
+        `PATCH /v1/orders/{order}`. Responses omit it while it is false.
         """,
         problems="NOT_FOUND (order); for users FORBIDDEN, EXCHANGE_NOT_ALLOWED and SALE_PAUSED; PAYMENT_PENDING, "
                  "ORDER_NOT_EXCHANGEABLE (status, no units), NOT_FOUND (SKU), ORDER_NOT_EXCHANGEABLE (no change), "
@@ -244,23 +244,25 @@ ORDERS = {
         Records a refund. holdfast does not move money: pay the returned `refunded_now` back through your payment platform,
         unless the [checkout service](../guides/checkout-service.md) does.
 
-        With `lines` or `amount`, the request needs an `Idempotency-Key`. With neither, everything that remains of the order is
-        refunded. From [data format](../operations/upgrade.md#raise-the-data-format) 6 on, you can send both: these units are
-        then refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or to restock a unit whose
-        money the payment platform has already returned. An order with a kept fee stays `paid` without units. A later refund of
-        the last unit without `amount` returns all remaining money, including kept fees.
+        Send `lines` to refund units, or `amount` to refund only money. Either needs an `Idempotency-Key`. If you send neither,
+        everything that remains of the order is refunded.
+
+        If you send both, the units are refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or
+        to restock a unit whose money the payment platform has already returned. An order with a kept fee stays `paid` without
+        units. A later refund of the last unit without `amount` returns all remaining money, including kept fees.
 
         - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
           with `REFUND_TOO_LARGE`.
-        - After a price cut, earlier refunds can lower the refund of `lines`. From format 8 on, the response then has a
-          `deduction`, and you can prevent it by marking those refunds as [`goodwill`](../guides/refunds.md#goodwill).
+        - After a price cut, earlier refunds can lower the refund of `lines`. The response then has a `deduction`, and you can
+          prevent it by marking those refunds as [`goodwill`](../guides/refunds.md#goodwill).
         - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
           `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
-        - Since format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote
-          units off, as a full refund at the payment platform does. The named units go back on sale, each at most once, and
+        - You can restock a `refunded` order whose last refund wrote units off, as a full refund at the payment platform does.
+          Send `lines` with `restock` and an `amount` of 0. The named units go back on sale, each at most once, and
           `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
-          The events show three steps without money: all these units count as sold again, the named ones are restocked, and the
-          others are written off again. The last event is a further `order.refunded`, whose `refunded_now` is 0.
+        - Such a restock appears in the events as three steps that move no money. First, all written-off units of the order
+          count as sold again. Then the named units are restocked, and finally the others are written off again. The last
+          event is a further `order.refunded`, whose `refunded_now` is 0.
         - An order in the status `refund_due` can only be refunded in full, and its refund does not change stock. `refunded_now`
           excludes money that was already [refunded on the payment platform](../guides/refunds.md#refunds-at-the-platform).
         """,
@@ -282,8 +284,8 @@ PAYMENTS = {
         token. The [payments guide](../guides/payments.md) explains the outcomes. The function `report` in
         `examples/payments/payment_adapter.py` signs and sends an event.
 
-        The file `--payment-secret-file` holds one secret per line, and the gateway accepts a signature made with any of them. A
-        secret has the form `whsec_…`. Decode the base64 text after the prefix to get the HMAC key.
+        The file `--payment-secret-file` contains one secret per line, and the gateway accepts a signature made with any of
+        them. A secret has the form `whsec_…`. Decode the base64 text after the prefix to get the HMAC key.
 
         To rotate a secret, add the new line and reload all gateways. Then make the sender sign with the new secret, remove the
         old line and reload again.
@@ -330,19 +332,19 @@ SALES = {
         """
         This request requires a [precondition header](http-api.md#conditional-requests).
 
-        `pending_payment_timeout_ms`, `line_hold_ms` and `buyer_exchange_until` need data format 5, and `free_orders_wait` needs
-        format 6. Responses omit them while they are not set.
+        Responses omit `pending_payment_timeout_ms`, `line_hold_ms`, `buyer_exchange_until` and `free_orders_wait` while they
+        are not set.
 
         Check the unit of `payment_timeout_ms`, because very short values are accepted. With 900 instead of 900000 nobody can
         pay in time, and `strikes_max` then puts your buyers on the denylist.
 
-        Stock belongs to the SKU, so all sales that offer a SKU share its units. To set units aside for one sale, give them
+        Stock belongs to the SKU, so all sales that offer a SKU share its units. To keep units for one sale only, give them
         their own SKU.
 
         #### Catalogue sales
 
         `{"catalogue": true, "currency": "EUR"}` creates a sale that offers every SKU at the prices that each
-        [order](routes.md#carts) states, and need not end. It needs data format 8. A sale cannot change its kind later.
+        [order](routes.md#carts) states, and need not end. A sale cannot change its kind later.
 
         A catalogue has no offers, page, eligibility, waiting line, strikes or limits per user. A request that sets one of them
         gets 400 `INVALID_REQUEST`. As with a draft, callers without an API key do not see the sale.
@@ -372,8 +374,8 @@ SALES = {
         time before it closes.
 
         The `orders_…` counters start when the sale is created or its rehearsal is cleared. One order can be in several of them.
-        `orders_replaced` and `orders_exchanged` count from data format 6 on, and are omitted while they are 0. Subtract them to
-        count each purchase once, as the dashboard, `holdfastctl top` and the tables of `holdfastctl sale` do.
+        `orders_replaced` and `orders_exchanged` are omitted while they are 0. Subtract both from `orders_placed` to count each
+        purchase once, as the dashboard, `holdfastctl top` and the tables of `holdfastctl sale` do.
 
         #### Caching
 
@@ -410,7 +412,8 @@ SALES = {
         You can change prices and remove offers while a sale has orders. Existing orders keep their units, prices, currency and
         deadline. A late payment for a SKU that is no longer offered gets no oversell allowance.
 
-        From data format 8 on, you can [tighten a closed sale](payment-rules.md#tighten-a-closed-sale) without reopening it.
+        You can [end the late payments and exchanges of a closed sale](payment-rules.md#tighten-a-closed-sale) without reopening
+        it.
         """,
         problems=SALE_CHANGE_PROBLEMS,
         example=r"""
@@ -462,9 +465,9 @@ SALES = {
         - You can undo it with `POST /v1/sales/{sale}/clear` or `holdfastctl sale clear SALE`.
 
         Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities, entries and
-        strikes. From data format 6 on, it also restocks the units that refunds and exchanges wrote off, except those that were
-        `missing` then. Clear a rehearsal before you count or adjust its stock, or these units are added twice. As with any
-        refund, you must pay back money that was really paid.
+        strikes. It also restocks the units that refunds and exchanges wrote off, except those that were `missing` then. Clear a
+        rehearsal before you count or adjust its stock, or these units are added twice. As with any refund, you must pay back
+        money that was really paid.
 
         Clearing also frees the idempotency keys of the sale's orders, refusals and order changes, so you can rehearse with the
         keys that you will use later. For the same reason, stop any program that still retries a rehearsal request before you
@@ -533,11 +536,13 @@ BUYERS = {
         The gateway chooses `next_ms` so that pages stay current without all polling at the same moment. It is minutes when the
         sale is far off and seconds while the sale runs, and it grows with the number of polling pages.
 
-        With `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve. Its `phase`
-        and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
+        If the response has `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve.
+        Its `phase` and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
 
-        - Immediately, once none of the offer's `line_heads` has both a `rank` and a `quantity` at most those of the entry. Ranks
-          compare as text. If this response already has no such head for an entry with a `rank`, follow `next_ms` instead.
+        - Immediately, when the buyer's turn may have come. The entry is still waiting as long as one of the offer's
+          `line_heads` has `head.rank <= entry.rank` and `head.quantity <= entry.quantity`, with ranks compared as text. Ask
+          when no such head is left. If the entry has a `rank` and this response already has no such head, follow `next_ms`
+          instead.
         - `watch.delay_ms` after `watch.until`, or after a change of the sale's `version` or `eligibility_exhausted`.
         - After the buyer has acted, when the page gets the focus, and every five minutes.
 
@@ -548,15 +553,16 @@ BUYERS = {
         [`?min_index=`](http-api.md#read-consistency). The figures in `sale` include the `order` in the same response and
         everything up to the response's `Holdfast-Log-Index`.
 
-        `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The replaced order that
-        it refers to may have belonged to another user, such as a guest who has since signed in.
+        `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The payment can also be
+        for the order that `order` replaced. That order may have belonged to another user, such as a guest who has since signed
+        in.
         """,
         problems=f"{OTHER_USER}, INVALID_REQUEST (an API key without `user_id`), NOT_FOUND (sale)"),
     "grantEligibility": Doc(
         """
         In a sale with `eligibility_required`, only users with eligibility can order. A back end sends `user_id`, and a user
-        sends no body. The sale's `eligibility_granted_by` controls who can make this request. A sale omits that field while it
-        is `"users"` by default.
+        sends no body. The sale's `eligibility_granted_by` controls who can make this request. Responses omit that field if you
+        have not set it and its value is `"users"`.
 
         A sale without an eligibility window grants eligibility at any time before it closes. The shop can also grant it while
         the sale is a draft and before `eligibility_opens_at`. A revoked eligibility no longer counts against the limit and can
@@ -597,7 +603,7 @@ ENTRIES = {
     "enterLine": Doc(
         "The [guide](../guides/waiting-line.md) explains how entries become orders.",
         problems="NOT_FOUND (sale or draft, SKU), IN_LINE, CLAIM_REQUIRED, SALE_CLOSED, SALE_PAUSED, SALE_NOT_OPEN (only "
-                 "with `first_come`), LINE_CLOSED, SKU_HAS_PARTS (only in data format 5), DENYLISTED, QUANTITY_LIMIT, "
+                 "with `first_come`), LINE_CLOSED, SKU_HAS_PARTS (only in an older data format), DENYLISTED, QUANTITY_LIMIT, "
                  "NOT_ELIGIBLE, ORDER_LIMIT_REACHED, CAPACITY (`users_max`, `eligibilities_max`)"),
     "getEntry": Doc(problems=f"{OTHER_USER}, NOT_FOUND"),
     "listEntries": Doc(
@@ -621,9 +627,9 @@ STOCK = {
         This request requires a [precondition header](http-api.md#conditional-requests).
 
         `parts` lists the SKUs that one unit is made of, such as
-        `[{"sku": "cup", "quantity": 1}, {"sku": "saucer", "quantity": 2}]`. The parts are fixed when the SKU is created, cannot
-        have parts themselves, and need data format 5. Such a SKU has no stock of its own: its figures are what the scarcest
-        part allows, and its offers have `"has_parts": true`. Leave it out when you add up stock.
+        `[{"sku": "cup", "quantity": 1}, {"sku": "saucer", "quantity": 2}]`. The parts are fixed when the SKU is created, and
+        cannot have parts themselves. Such a SKU has no stock of its own: its figures are what the scarcest part allows, and its
+        offers have `"has_parts": true`. Leave it out when you add up stock.
         """,
         problems="VERSION_REQUIRED, NOT_FOUND (a version was expected), STALE_VERSION, INVALID_PARTS, SKU_HAS_PARTS "
                  "(`low_units`), CAPACITY (`skus_max`)"),
@@ -634,7 +640,7 @@ STOCK = {
         how many units can be assembled, so items that share a part show the same units.
 
         This is a read: it needs no idempotency key, counts as one read for [rate limits](limits.md#rate-limits), and works while
-        the cluster is on hold. It can return 501 `UNSUPPORTED` as long as any node runs release 0.5.0 or older.
+        the cluster is on hold.
         """,
         example=r"""
         ```
@@ -650,9 +656,9 @@ STOCK = {
         and send the count with the SKU's `sold`, and with its ETag in `If-Match`. The SKU's `received` becomes
         `counted + sold - unshipped`, whatever was ordered in the meantime.
 
-        With only the ETag, the count may date from any time between that `GET` and this request. Of the changes that are
-        possible in this period, the one nearest to zero is applied, so orders can hide a loss.
-        **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
+        If you send the ETag without `sold`, holdfast does not know whether you counted before or after the payments that
+        arrived since your `GET`. It applies the smallest correction that fits any moment in that period, so a lost unit can go
+        unnoticed. **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
 
         With `If-Match`, the request is refused if the SKU's `received` or definition has changed in the meantime. Orders,
         payments and cancellations do not count as such changes. The same applies to adjustments and write-offs.
@@ -660,14 +666,16 @@ STOCK = {
         Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
         replace the `Idempotency-Key`: a retry with the same key returns the original response.
 
-        Prefer `sold`: if only the ETag dates a count, its retry can get
-        `IDEMPOTENCY_KEY_REUSED` with another ETag, or at a gateway of release 0.5.0 or older. Without PostgreSQL, that can also
-        happen after the SKU has changed again, and a lower count under the same key can be mistaken for a retry. None of these
-        requests changes the stock.
+        Sending `sold` also makes retries reliable. With the ETag alone, reusing a key has these effects, none of which changes
+        the stock:
+
+        - A retry with a different ETag can get `IDEMPOTENCY_KEY_REUSED`.
+        - In a cluster without PostgreSQL, a retry can also get that problem if the SKU has changed again.
+        - In such a cluster, a lower count under the same key can be mistaken for a retry.
 
         After a restore, a count [treats the units of lost orders as sold](../guides/warehouse.md#counting-after-a-restore), and
-        its response has their number in `held_back`. A restored cluster responds with 503 `ARCHIVE_AWAY` while PostgreSQL cannot
-        be read, if the count has no `unshipped` or if that exceeds its `sold`.
+        its response has their number in `held_back`. That number comes from PostgreSQL. While a restored cluster cannot read
+        PostgreSQL, a count gets 503 `ARCHIVE_AWAY` if it omits `unshipped`, or if `unshipped` exceeds `sold`.
         """,
         problems="NOT_FOUND, SKU_HAS_PARTS, INVALID_REQUEST (more unshipped than sold units), INSUFFICIENT_STOCK, "
                  "BACKLOG_FULL"),
@@ -678,8 +686,8 @@ STOCK = {
         and `version` too, so that a count gets 412 `STALE_VERSION` instead of undoing a later delivery or write-off.
 
         A refused count does not affect the others. If the body itself is invalid, the response is 400 and nothing changes.
-        If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same keys.
-        Data format 1 has no counts, so each item gets 501 `UNSUPPORTED` there.
+        If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same
+        keys.
         """,
         example=r"""
         ```
@@ -689,7 +697,7 @@ STOCK = {
         ```
         """),
     "writeOffStock": Doc(
-        "A write-off takes available units first, and then units that orders hold.",
+        "A write-off takes available units first, and then reserved or sold units.",
         problems="NOT_FOUND, SKU_HAS_PARTS, INSUFFICIENT_STOCK, BACKLOG_FULL"),
     "listMissing": Doc(
         "Lists the orders that cannot be fulfilled because their units were written off.",

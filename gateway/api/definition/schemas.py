@@ -36,7 +36,8 @@ SKU: Fields = {
     "title!": field(TEXT, "the name that buyers see"),
     "version!": field(INT, "the version of the SKU's definition"),
     **UNIT_COUNTS,
-    "missing": field(INT, "the written-off units that orders still hold: available + reserved + sold = received + missing"),
+    "missing": field(INT, "the written-off units that are still reserved or sold: available + reserved + sold = received + "
+                          "missing"),
     "low_units": field(INT, "stock is low at or below this number of available units; absent if not set"),
     "oversell_allowance": field(INT, "the largest allowance that any offer of the SKU has had"),
     "parts": field(list_of(record({"sku!": "Id", "quantity!": INT})),
@@ -45,8 +46,8 @@ SKU: Fields = {
 COUNT: Fields = {
     "counted!": field(UNITS, "the units on the shelf"),
     "unshipped": field(UNITS, "how many of the counted units are sold; default: all sold units"),
-    "sold": field(UNITS, "the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect "
-                         "the result"),
+    "sold": field(UNITS, "the SKU's `sold` at the time when you determined `unshipped`; later orders then do not affect the "
+                         "result"),
     "reason": REASON,
 }
 STOCK_CHANGE_KIND = one_of("adjustment", "count", "write_off", "refund")
@@ -57,7 +58,7 @@ MISSING_ORDER: Fields = {
     **WHOSE,
     "status!": field(one_of("pending_payment", "paid"), "the order's status"),
     "created_at!": TIME,
-    "units!": field(INT, "units of the SKU that the order holds"),
+    "units!": field(INT, "units of the SKU in the order"),
     "missing!": field(INT, "how many of those units are missing"),
 }
 
@@ -174,11 +175,11 @@ ORDER_FIELDS: Fields = {
     "exchanges_closed": field(FLAG, "true if the shop has closed the order to its buyer's exchanges; absent otherwise"),
     "goodwill_amount": field(INT, "the total of the refunds that were marked as goodwill, including failed ones; absent if there "
                                   "are none"),
-    "strike_id": field(INT, "from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned "
-                            "none, or a payment has removed it"),
+    "strike_id": field(INT, "identifies the strike that the order's expiry earned; absent if it earned none, or a payment has "
+                            "removed it"),
 }
 IS_GOODWILL = field(FLAG, "true if the refund was marked as goodwill; absent otherwise")
-DEDUCTION = field("Deduction", "from data format 8 on: present if earlier refunds have lowered `refunded_now`")
+DEDUCTION = field("Deduction", "present if earlier refunds have lowered `refunded_now`")
 CLOSES_EXCHANGES = field(FLAG, "true closes the order to its buyer's exchanges, and false opens it")
 EXTRA: Fields = {
     "label!": field(TEXT, "the name that buyers see, such as Delivery: 1 to 47 bytes of UTF-8", minLength=1, maxLength=47),
@@ -239,9 +240,8 @@ PAGE_OWN: Fields = {"own": field(list_of(TEXT), "with an API key: the fields tha
 # ---- payments ----
 
 TEXT_OR_INT: Schema = {"type": ["string", "integer", "null"]}
-ORDER_VERSION = field(INT, "the order's version when the checkout began; the payment's extras do not count if the order's "
-                      "extras_version is higher, unless only a replacement raised it and no discount comes back. "
-                      "Ignored before data format 6", minimum=1)
+ORDER_VERSION = field(INT, "the order's version when the checkout began; if the order's extras have changed since then, the "
+                           "payment's extras [can be ignored](../guides/totals.md#reject-an-outdated-checkout)", minimum=1)
 PAYMENT_EVENT: Fields = {
     "payment_id": field(TEXT_OR_INT, "the platform's ID of this payment; default: the event's webhook-id"),
     "order_id": "OrderId",
@@ -250,8 +250,8 @@ PAYMENT_EVENT: Fields = {
     "currency": field(TEXT, "the ISO 4217 code, in upper or lower case"),
     "paid_at": field(TEXT_OR_INT, "when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as "
                      "on time even if it is reported late", format="date-time"),
-    "extras": field(list_of("ExtraPut"), "for payment.succeeded: they replace the order's extras if they add up to `amount` "
-                    "with its order lines. Anything else is ignored", type=["array", "null"], maxItems=8),
+    "extras": field(list_of("ExtraPut"), "for payment.succeeded: they replace the order's extras if they and the order lines "
+                                         "add up to `amount`. Otherwise, they are ignored", type=["array", "null"], maxItems=8),
     "order_version": {**ORDER_VERSION, **TEXT_OR_INT},
     "refunded_amount": field(INT, "for payment.refunded: the total refunded from this payment so far, in minor units",
                              minimum=0),
@@ -343,14 +343,14 @@ SCHEMAS: dict[str, Schema] = {
         "held_back": field(INT, "units of orders that a restore has lost; they count as sold"),
     }),
     "WriteOff": body({
-        "units!": field(UNITS, "lost units, whether or not orders hold them", minimum=1),
+        "units!": field(UNITS, "lost units, whether available, reserved or sold", minimum=1),
         "reason": REASON,
     }),
     "WrittenOff": record({
         "sku": TEXT,
         "units": field(INT, "as in the request"),
         "reason": field(TEXT, "as in the request"),
-        "missing": field(INT, "lost units of the SKU that orders still hold"),
+        "missing": field(INT, "lost units of the SKU that are still reserved or sold"),
         "orders": field(list_of("MissingOrder"), "the orders that cannot be fulfilled"),
         "more_orders": field(FLAG, "true if the list is incomplete; see GET /v1/skus/{sku}/missing"),
     }),
@@ -360,7 +360,7 @@ SCHEMAS: dict[str, Schema] = {
         "kind!": field(STOCK_CHANGE_KIND, "what changed the stock"),
         "change!": field(INT, "the units added or, if negative, removed"),
         **UNIT_COUNTS,
-        "missing!": field(INT, "the written-off units that orders still hold"),
+        "missing!": field(INT, "the written-off units that are still reserved or sold"),
         "order": field("OrderId", "for a refund: the order"),
         "changed_at!": field(TIME, "when the stock changed"),
         "by!": field(TEXT, "who changed it"),
@@ -484,8 +484,8 @@ SCHEMAS: dict[str, Schema] = {
             "quantity!": INT,
             "unit_price!": field(INT, "the price of one unit, in minor units"),
             "refunded!": field(INT, "the number of refunded or exchanged units"),
-            "restockable": field(INT, "from data format 6 on: the units that left the stock with the refund that ended the "
-                                      "order, and that can still be restocked; absent if there are none"),
+            "restockable": field(INT, "the units that the order's final refund wrote off, and that you can still restock; "
+                                      "absent if there are none"),
         })), "the order lines"),
         **TOTAL,
         "refunded_amount!": field(INT, "the total of all refunds"),
@@ -507,7 +507,7 @@ SCHEMAS: dict[str, Schema] = {
     "OrderCancel": body({"lines": field(LINES, "cancel only these units; the rest becomes a new order")}),
     "OrderReplace": body({"lines!": PRICED_LINES, **ORDER_TEXTS, "amount_max": AMOUNT_MAX}),
     "OrderExchange": body({
-        "lines": field(PRICED_LINES, "all units of the new order; default: those that the order holds"),
+        "lines": field(PRICED_LINES, "all units of the new order; default: the units of the old order"),
         "user_id": field("UserName", "the owner of the new order; default: the present one"),
         "waive_difference": field(FLAG,
                                   "accepts units that cost more than those of a paid order, without a charge", default=False),
@@ -528,14 +528,15 @@ SCHEMAS: dict[str, Schema] = {
     "OrderRefund": body({
         "lines": field(LINES,
                        "refunds these units at their price less their share of the discounts, up to the money that remains. "
-                       "From data format 7 on, a price cut that was refunded can lower that amount. "
-                       "They no longer count as sold or against the user's limits"),
+                       "If you have already refunded a price cut, the amount can be lower. The units no longer count as sold "
+                       "or against the user's limits"),
         "amount": field(INT,
-                        "refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold "
-                        "unless it is all that remains and not `goodwill`. With `lines` it replaces their price", minimum=0),
+                        "refunds this much money, in minor units. With `lines`, it replaces their price. Without `lines`, it "
+                        "must not be 0, and the units stay sold. Refunding all remaining money also refunds the units, unless "
+                        "you set `goodwill`", minimum=0),
         "restock": field(FLAG, "puts the refunded units back on sale; with `amount`, it needs `lines`", default=False),
-        "goodwill": field(FLAG, "from data format 8 on: the refund is not deducted from a later return or exchange while the "
-                                "order holds enough money. It needs `amount`, and cannot have `lines`", default=False),
+        "goodwill": field(FLAG, "the refund is not deducted from a later return or exchange, as long as enough of the payment "
+                                "remains. It needs `amount`, and cannot have `lines`", default=False),
         "reason": REASON,
     }),
     "OrderRefunded": record({
@@ -547,8 +548,8 @@ SCHEMAS: dict[str, Schema] = {
     }),
     "Deduction": record({
         "amount!": field(INT, "how much less is refunded than was paid, in minor units"),
-        "reason!": field(TEXT, "`PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if the "
-                               "order holds no more money"),
+        "reason!": field(TEXT, "`PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if "
+                               "nothing remains of the payment"),
         "detail!": field(TEXT, "an explanation for staff; its wording can change"),
     }),
     "OrderExtend": body({
@@ -595,7 +596,7 @@ SCHEMAS: dict[str, Schema] = {
         "order_version": ORDER_VERSION,
         "paid_at": field(TIME, "when the money was sent"),
         "accept_late": field(FLAG, "accept a late payment even if the sale refunds late payments, or the units are the next "
-                                   "sale's stock; needs data format 8"),
+                                   "sale's stock"),
     }),
     "OrderPaid": record({
         "order_id!": "OrderId",
@@ -809,7 +810,7 @@ SCHEMAS: dict[str, Schema] = {
             "p50_us!": field(list_of(INT), "the median response time, in microseconds"),
             "p99_us!": field(list_of(INT), "the 99th percentile of the response time, in microseconds"),
             "cluster_placed": field(list_of(INT),
-                                    "orders placed in the whole cluster; absent if the leader runs an older release"),
+                                    "orders placed in the whole cluster; it can be absent during an upgrade"),
             "turned_away!": field(list_of(INT), "orders that got 429 or 503"),
             "leader_id!": field(list_of(INT), "the leader at the end of each step; 0 if this gateway knew none"),
             "until": field(TIME, "when the last step ended, by the cluster time"),

@@ -79,13 +79,12 @@ CREATE TABLE IF NOT EXISTS holdfast.orders (
     paid_with       bigint,                    -- The order that has the payment, if an exchange created this one. After a
                                                -- hand-over, it can be in another shard.
     payment_pending boolean,                   -- True while the order is unpaid and a payment is under way, otherwise null.
-    extras_version  bigint,                    -- The `version` in which the shop last changed the amounts of the extras. It needs
-                                               -- data format 6.
+    extras_version  bigint,                    -- The `version` in which the shop last changed the amounts of the extras.
     exchanges_closed boolean,                  -- True while the buyer cannot exchange the order, otherwise null.
     goodwill_amount bigint,                    -- The total of the refunds that were marked as goodwill, including failed ones, or
-                                               -- null. It needs data format 8.
+                                               -- null.
     strike_id       bigint,                    -- The strike that the order's expiry earned, until a payment removes it, otherwise
-                                               -- null. It needs data format 8.
+                                               -- null.
     PRIMARY KEY (id, shard)
 ) PARTITION BY LIST (shard);
 -- The nodes use these indexes to read the orders of past sales.
@@ -136,9 +135,10 @@ CREATE TABLE IF NOT EXISTS holdfast.payments (
     paid_at         timestamptz,               -- When the buyer paid, if the platform reported it.
     returned_at     timestamptz,               -- When the payment was returned in full. It becomes null again if the refund fails
                                                -- or is reversed.
-    returned_by     text,                      -- The name of an API key or in a credential; `holdfastctl:USER` with the cluster
-                                               -- key; `ctl` if `holdfastctl` refunded the order; `platform` for a refund at the
-                                               -- payment platform; or `corrected` if another row replaces this report.
+    returned_by     text,                      -- Who returned it: the name of an API key or credential; `holdfastctl:USER` with
+                                               -- the cluster key; `ctl` if `holdfastctl` refunded the order; `platform` for a
+                                               -- refund at the payment platform; or `corrected` if another row replaces this
+                                               -- report.
     unreadable      text,                      -- The original text of fields that could not be parsed.
     refunded_amount bigint NOT NULL DEFAULT 0, -- How much of a payment to refund has been returned so far. Refunds of a `paid`
                                                -- payment are recorded with its order instead.
@@ -150,7 +150,6 @@ CREATE INDEX IF NOT EXISTS payments_payment ON holdfast.payments (payment_id);
 
 -- One row per full or partial refund, written in the same transaction as its order. An exchange has a row only if the new units
 -- are cheaper. A refund after an exchange has up to two rows: the money for the first order, and the units for the newest.
--- Refunds whose events were pruned before a migration added this table are missing.
 CREATE TABLE IF NOT EXISTS holdfast.refunds (
     order_id    bigint NOT NULL,      -- The order.
     sequence    bigint NOT NULL,      -- The event that recorded this row.
@@ -185,7 +184,7 @@ CREATE TABLE IF NOT EXISTS holdfast.stock_changes (
     available  bigint NOT NULL,      -- Units that can be ordered, after the change.
     reserved   bigint NOT NULL,      -- Units in unpaid orders, after the change.
     sold       bigint NOT NULL,      -- Units in paid orders, after the change.
-    missing    bigint NOT NULL,      -- Written-off units that orders still hold, after the change.
+    missing    bigint NOT NULL,      -- Written-off units that are still reserved or sold, after the change.
     order_id   bigint,               -- The order, for the kind `refund`.
     log_index  bigint NOT NULL,      -- The log index of the event.
     changed_at timestamptz NOT NULL, -- When the change was made.
@@ -246,8 +245,8 @@ CREATE TABLE IF NOT EXISTS holdfast.outbox (
                                         -- every delivery, and sorts in event order only between two restores.
     aggregatetype text NOT NULL,        -- `order`, `payment`, `eligibility`, `sku` or `sale`. A `payment.rejected` event belongs
                                         -- to its order.
-    aggregateid   text NOT NULL,        -- That object's ID as text. For an eligibility it is `SALE/USER`, in whose parts
-                                        -- `holdfast.aggregate_part` writes `/` as `%2F` and `%` as `%25`.
+    aggregateid   text NOT NULL,        -- That object's ID as text. For an eligibility it is `SALE/USER`. Within each of the two
+                                        -- IDs, `holdfast.aggregate_part` writes `/` as `%2F` and `%` as `%25`.
     type          text NOT NULL,        -- The event type, such as `order.placed`.
     payload       jsonb NOT NULL,       -- The fields of the event.
     shard         integer NOT NULL,     -- The shard.
@@ -315,7 +314,7 @@ CREATE TABLE IF NOT EXISTS holdfast.pruned (
 );
 INSERT INTO holdfast.pruned DEFAULT VALUES ON CONFLICT DO NOTHING;
 
--- The last pruned event of each order and eligibility, which a restored cluster needs to put the row back.
+-- The last pruned event of each order and eligibility. A restore uses it to return the row to its earlier state.
 CREATE TABLE IF NOT EXISTS holdfast.last_events (
     LIKE holdfast.outbox,
     PRIMARY KEY (aggregateid, shard)
@@ -351,7 +350,7 @@ CREATE TABLE IF NOT EXISTS holdfast.pruned_lines (
     PRIMARY KEY (shard, sale_id, sku, currency, status)
 );
 
--- Totals of the payments of deleted orders. This money was either returned or is in `pruned_orders` as that of paid orders.
+-- Totals of the payments of deleted orders. This money was either returned, or is included in the amounts of `pruned_orders`.
 CREATE TABLE IF NOT EXISTS holdfast.pruned_payments (
     shard    integer NOT NULL, -- The shard.
     currency text NOT NULL,    -- The currency code.

@@ -54,7 +54,7 @@ static const struct ctl_command rows[] = {
      "new cluster. The host needs its configuration; on a new host, run 'config import' first.\n"
      "With several hosts, run the command first on the one that has the backup. It writes\n"
      "recover.bundle into the current directory, which is the BACKUP of the other hosts.\n"
-     "The checkout service's database gets its newest dump, unless it has survived.\n"
+     "If the checkout service's database was lost too, it is restored from its newest dump.\n"
      "\n"
      "The command checks everything before it changes anything, and shows its plan. It refuses\n"
      "while the old cluster runs. It moves old data aside and deletes nothing. You can repeat it\n"

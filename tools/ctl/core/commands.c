@@ -179,8 +179,8 @@ static const struct ctl_command general_commands[] = {
      "requests that were denied. It does not record the actions of buyers. The WHO column\n"
      "shows the person, or the credential if the request named no person.\n"
      "\n"
-     "The audit log requires data format 4. Entries are stored permanently in PostgreSQL. A\n"
-     "cluster without PostgreSQL keeps the newest 16,384 entries.",
+     "Entries are stored permanently in PostgreSQL. A cluster without PostgreSQL keeps the\n"
+     "newest 16,384 entries.",
      "holdfastctl audit-log --since -24h\n"
      "holdfastctl audit-log --by ann --action stock\n"
      "holdfastctl audit-log --about phone-x --refused -o json\n",

@@ -69,7 +69,7 @@ static const struct ctl_command rows[] = {
        {"cluster-id", CTL_TEXT, "UUID",
         "id of the restored cluster, as passed to 'snapshot restore'", .flags = CTL_REQUIRED},
        {"keep-hold", CTL_FLAG, NULL, "stay on hold even if PostgreSQL knows of no loss"},
-       {"dry-run", CTL_FLAG, NULL, "show what would be set aside without changing anything"}),
+       {"dry-run", CTL_FLAG, NULL, "show which rows would be moved, without changing anything"}),
      .role = CTL_LOCAL, .severe = true, .run = persist_adopt},
     {"persist accept-loss", "resume writing after PostgreSQL has lost events",
      "After a restore from backup or a failover, PostgreSQL may lack events that the nodes no\n"

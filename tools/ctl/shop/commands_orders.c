@@ -38,8 +38,8 @@ static const struct ctl_command rows[] = {
      "cancellation or expiry.\n"
      "\n"
      "AMOUNT is the total: GOODS, the sum of the order lines, plus EXTRAS. A paid order with\n"
-     "REPLACED BY was exchanged and no longer holds its units. An order with PAID WITH was\n"
-     "created by an exchange; the order that it names has the payment.",
+     "REPLACED BY was exchanged and has given up its units. An order with PAID WITH was created\n"
+     "by an exchange; the order that it names has the payment.",
      "holdfastctl order get 00000G0008041\n",
      OPERANDS(ORDER_OPERAND),
      READS(GET_ORDER, ORDER_COLUMNS ", replaces, replaced_by" ORDER_FURTHER_TEXTS(TEXT_COLUMN)
@@ -114,7 +114,7 @@ static const struct ctl_command rows[] = {
        {"currency", CTL_TEXT, "CODE",
         "ISO 4217 currency code, such as EUR; required with --amount"},
        EXTRA_OPTION("an extra that was paid (4.90, or 490 in minor units); repeatable; '' for none"),
-       {"accept-late", CTL_FLAG, NULL, "accept a late payment that the sale refuses (data format 8)"}),
+       {"accept-late", CTL_FLAG, NULL, "accept a late payment that the sale refuses"}),
      .role = CTL_WRITER, .run = order_pay_run},
     {"order cancel", "cancel an unpaid order",
      "Cancels an unpaid order and makes its units available again. With --line, only the\n"
@@ -186,7 +186,7 @@ static const struct ctl_command rows[] = {
      "changes its total. A discount has a negative amount.\n"
      "\n"
      "--exchanges closed stops the buyer from exchanging the order, for example because you\n"
-     "are shipping it. Staff can still exchange it. This option needs data format 6.",
+     "are shipping it. Staff can still exchange it.",
      "holdfastctl order set 00000G0008041 --reference R-4711\n"
      "holdfastctl order set 00000G0008041 --note 'leave it with the neighbours'\n"
      "holdfastctl order set 00000G0008041 --extra Delivery=490 --extra 'Voucher=-500'\n"
@@ -202,11 +202,13 @@ static const struct ctl_command rows[] = {
      "Records a refund of everything that has not been refunded yet. For a partial refund,\n"
      "specify units with --line or an amount with --amount. The order keeps the status paid\n"
      "until it is fully refunded. Units are refunded less their share of any discounts.\n"
-     "From data format 7 on, a price cut that was refunded can lower that amount.\n"
-     "Delivery and other charges are refunded with the last unit.\n"
-     "From data format 6 on, --line with --amount refunds these units for that amount.\n"
-     "From data format 8 on, the command reports what it deducts for earlier refunds. Mark\n"
-     "compensation and refunded delivery charges with --goodwill, so that they are not deducted.\n"
+     "If you have already refunded a price cut, the amount can be lower. Delivery and other\n"
+     "charges are refunded with the last unit.\n"
+     "\n"
+     "With both --line and --amount, the units are refunded for exactly that amount.\n"
+     "\n"
+     "The command reports what it deducts for earlier refunds. Mark compensation and refunded\n"
+     "delivery charges with --goodwill, so that they are not deducted.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform, unless you use the checkout service, which does that for you.",

@@ -57,16 +57,16 @@ static const struct ctl_command rows[] = {
      "currency, an opening time and a closing time. Times can be relative to the cluster's\n"
      "clock, such as now, +10s or -5m.\n"
      "\n"
-     "A catalogue sale (--catalogue, from data format 8 on) offers every SKU at the prices\n"
-     "that each order states. It requires only a currency, opens immediately and need not end.\n"
-     "It has no offers, eligibility, waiting line, strikes or limits per user.\n"
+     "A catalogue sale (--catalogue) offers every SKU at the prices that each order states. It\n"
+     "requires only a currency, opens immediately and need not end. It has no offers,\n"
+     "eligibility, waiting line, strikes or limits per user.\n"
      "\n"
      "With --file, the definition is read from a JSON file with the fields of PUT\n"
      "/v1/sales/{id}. The output of 'sale get -o json' is also accepted. Flags override the\n"
      "file.\n"
      "\n"
-     "From data format 8 on, a closed sale can be tightened and stays closed: it accepts\n"
-     "--late-payment refund, an earlier or reset --buyer-exchange-until, and an earlier --closes.\n"
+     "A closed sale accepts these changes without being reopened: --late-payment refund, an\n"
+     "earlier or reset --buyer-exchange-until, and an earlier --closes.\n"
      "\n"
      "An update normally changes only the fields and offers that you specify. However, if the\n"
      "flags and the file together specify everything that a new sale requires, they are\n"
@@ -147,8 +147,8 @@ static const struct ctl_command rows[] = {
     {"sale get", "show a sale",
      "Prints the definition, the current phase and the statistics of a sale.\n"
      "\n"
-     "From data format 6 on, the tables of sales count an order once, however often it was\n"
-     "replaced, exchanged or handed over. -o json and -o plain count each new order.",
+     "The tables of sales count an order once, however often it was replaced, exchanged or\n"
+     "handed over. -o json and -o plain count each new order.",
      "holdfastctl sale get launch\n",
      OPERANDS(SALE_OPERAND), READS(GET_SALE, one_columns)},
     {"sale list", "list sales",

@@ -59,8 +59,8 @@ static const struct ctl_command rows[] = {
      "Corrects the stock of a SKU to match a physical count. The units on the shelf should\n"
      "equal the available units, plus the reserved units, plus the sold units that have not\n"
      "been shipped. Any difference is added to or removed from the available units. The count\n"
-     "is refused if it is lower than the number of units that orders hold. After a restore,\n"
-     "units that are held back for lost orders count as sold.\n"
+     "is refused if it is lower than the reserved and unshipped units together. After a\n"
+     "restore, units that are withheld for lost orders count as sold.\n"
      "\n"
      "While orders can be paid, give --sold with --unshipped. Otherwise, units that were paid\n"
      "after you determined --unshipped count as shipped, and go on sale again.",
@@ -75,14 +75,14 @@ static const struct ctl_command rows[] = {
         "how many of the counted units are sold but not shipped; default: all sold units",
         .max = STOCK_MAX},
        {"sold", CTL_U64, "N",
-        "the SKU's sold units at the time for which --unshipped is true; default: those of now",
+        "the SKU's sold units when you determined --unshipped; default: the current number",
         .max = STOCK_MAX},
        REASON_OPTION, YES_OPTION),
      .role = CTL_WRITER, .run = sku_count},
     {"sku write-off", "write off lost or damaged units",
      "Removes lost or damaged units from stock, starting with available units. If you write\n"
-     "off more units than are available, the rest are units that orders hold. They are\n"
-     "recorded as missing, and the command lists the affected orders.\n"
+     "off more units than are available, the rest are reserved or sold units. They are recorded\n"
+     "as missing, and the command lists the affected orders.\n"
      "\n"
      "No order is cancelled automatically. Refund the affected orders or wait for a delivery.\n"
      "A delivery replaces the missing units before any of its units go on sale.",

@@ -49,7 +49,7 @@ export interface paths {
          *
          *     A cart always waits for its confirmation (docs/reference/routes.md), even if it costs nothing.
          *
-         *     In a replacement or an exchange, a SKU that the cart already holds keeps its price if you omit `unit_price`. Only a
+         *     In a replacement or an exchange, a SKU that the cart already contains keeps its price if you omit `unit_price`. Only a
          *     replacement can change that price. If the cart has any price above 0, each new SKU must state one.
          *
          *     In other sales, and with a user token, `unit_price` or more than 16 order lines get 400 `INVALID_REQUEST`.
@@ -88,8 +88,8 @@ export interface paths {
          *     time before it closes.
          *
          *     The `orders_…` counters start when the sale is created or its rehearsal is cleared. One order can be in several of them.
-         *     `orders_replaced` and `orders_exchanged` count from data format 6 on, and are omitted while they are 0. Subtract them to
-         *     count each purchase once, as the dashboard, `holdfastctl top` and the tables of `holdfastctl sale` do.
+         *     `orders_replaced` and `orders_exchanged` are omitted while they are 0. Subtract both from `orders_placed` to count each
+         *     purchase once, as the dashboard, `holdfastctl top` and the tables of `holdfastctl sale` do.
          *
          *     #### Caching
          *
@@ -111,19 +111,19 @@ export interface paths {
          * Create or replace a sale
          * @description This request requires a precondition header (docs/reference/http-api.md).
          *
-         *     `pending_payment_timeout_ms`, `line_hold_ms` and `buyer_exchange_until` need data format 5, and `free_orders_wait` needs
-         *     format 6. Responses omit them while they are not set.
+         *     Responses omit `pending_payment_timeout_ms`, `line_hold_ms`, `buyer_exchange_until` and `free_orders_wait` while they
+         *     are not set.
          *
          *     Check the unit of `payment_timeout_ms`, because very short values are accepted. With 900 instead of 900000 nobody can
          *     pay in time, and `strikes_max` then puts your buyers on the denylist.
          *
-         *     Stock belongs to the SKU, so all sales that offer a SKU share its units. To set units aside for one sale, give them
+         *     Stock belongs to the SKU, so all sales that offer a SKU share its units. To keep units for one sale only, give them
          *     their own SKU.
          *
          *     #### Catalogue sales
          *
          *     `{"catalogue": true, "currency": "EUR"}` creates a sale that offers every SKU at the prices that each
-         *     order (docs/reference/routes.md) states, and need not end. It needs data format 8. A sale cannot change its kind later.
+         *     order (docs/reference/routes.md) states, and need not end. A sale cannot change its kind later.
          *
          *     A catalogue has no offers, page, eligibility, waiting line, strikes or limits per user. A request that sets one of them
          *     gets 400 `INVALID_REQUEST`. As with a draft, callers without an API key do not see the sale.
@@ -159,7 +159,8 @@ export interface paths {
          *     You can change prices and remove offers while a sale has orders. Existing orders keep their units, prices, currency and
          *     deadline. A late payment for a SKU that is no longer offered gets no oversell allowance.
          *
-         *     From data format 8 on, you can tighten a closed sale (docs/reference/payment-rules.md) without reopening it.
+         *     You can end the late payments and exchanges of a closed sale (docs/reference/payment-rules.md) without reopening
+         *     it.
          */
         patch: operations["patchSale"];
         trace?: never;
@@ -193,11 +194,13 @@ export interface paths {
          *     The gateway chooses `next_ms` so that pages stay current without all polling at the same moment. It is minutes when the
          *     sale is far off and seconds while the sale runs, and it grows with the number of polling pages.
          *
-         *     With `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve. Its `phase`
-         *     and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
+         *     If the response has `watch`, a page can instead poll [the sale](#get-a-sale) without a token, which a cache can serve.
+         *     Its `phase` and `sold_out` show the opening, a pause and a returned unit. Ask for the status again:
          *
-         *     - Immediately, once none of the offer's `line_heads` has both a `rank` and a `quantity` at most those of the entry. Ranks
-         *       compare as text. If this response already has no such head for an entry with a `rank`, follow `next_ms` instead.
+         *     - Immediately, when the buyer's turn may have come. The entry is still waiting as long as one of the offer's
+         *       `line_heads` has `head.rank <= entry.rank` and `head.quantity <= entry.quantity`, with ranks compared as text. Ask
+         *       when no such head is left. If the entry has a `rank` and this response already has no such head, follow `next_ms`
+         *       instead.
          *     - `watch.delay_ms` after `watch.until`, or after a change of the sale's `version` or `eligibility_exhausted`.
          *     - After the buyer has acted, when the page gets the focus, and every five minutes.
          *
@@ -208,8 +211,9 @@ export interface paths {
          *     `?min_index=` (docs/reference/http-api.md). The figures in `sale` include the `order` in the same response and
          *     everything up to the response's `Holdfast-Log-Index`.
          *
-         *     `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The replaced order that
-         *     it refers to may have belonged to another user, such as a guest who has since signed in.
+         *     `payment_rejected_at` appears within a few polls, and only while the payment is to be refunded. The payment can also be
+         *     for the order that `order` replaced. That order may have belonged to another user, such as a guest who has since signed
+         *     in.
          */
         get: operations["getBuyer"];
         put?: never;
@@ -377,14 +381,15 @@ export interface paths {
          * @description Returns the outcome of an asynchronous order (docs/reference/http-api.md) to the caller that sent it.
          *
          *     `status` is the order's current status, while the other fields show the order as it was placed. `status`, `user_id` and
-         *     `goods_amount` are omitted if no node supplies them promptly.
+         *     `goods_amount` are omitted if the gateway cannot read the order in time.
          *
          *     - A 404 response means that no order has been placed with this key yet. Your order may still be in transit, so resend it
          *       with the same key and never with a new one.
          *     - After `not_placed`, or a refusal that is not stored (docs/reference/http-api.md), you can resend the same
          *       request to any gateway. If it succeeds, `state` becomes `placed`.
-         *     - If the key was already used for a different request, `state` is `refused` with `IDEMPOTENCY_KEY_REUSED`, or the order
-         *       returns that 422 immediately instead of 202. To learn the outcome of the earlier request, send that request again.
+         *     - If the key was already used for a different request, `state` is `refused` with `IDEMPOTENCY_KEY_REUSED`.
+         *       `POST /v1/orders` can also return that problem directly, instead of 202. To learn the outcome of the earlier request,
+         *       send that request again.
          *
          *     You can query any gateway, but only the one that accepted the order knows that it is pending. The others return 404 for
          *     a pending order, unless you pass the `until` value of the 202 response as `?until=`.
@@ -443,16 +448,16 @@ export interface paths {
          *
          *     #### Extras
          *
-         *     Extras need data format 5, and their guide (docs/guides/totals.md) has examples. A back end sends `extras` with the
-         *     order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
+         *     Extras (docs/guides/totals.md) are an order's delivery costs, taxes, fees and discounts. A back end sends `extras` with
+         *     the order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
          *     Users and `manager` keys cannot set extras. A payment event (docs/guides/payments.md) can also carry
-         *     them. From data format 6 on, `extras_version` is the version in which a `PATCH` last changed their amounts, and a
-         *     payment with an older `order_version` (docs/guides/totals.md) does not replace them.
+         *     them. `extras_version` is the order's version in which the amounts of the extras last changed. A payment with an older
+         *     `order_version` (docs/guides/totals.md) normally does not replace them.
          *
          *     The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
-         *     checkout (docs/guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. Unlike
-         *     the other fields, it is made anew for a retry with the same key, and it is omitted if no node supplies the order
-         *     promptly.
+         *     checkout (docs/guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. A
+         *     retry with the same key gets the stored response, but a new `checkout_url`. The URL is omitted if the gateway cannot
+         *     read the order in time.
          */
         patch: operations["patchOrder"];
         trace?: never;
@@ -490,8 +495,8 @@ export interface paths {
         /**
          * Grant eligibility to a user
          * @description In a sale with `eligibility_required`, only users with eligibility can order. A back end sends `user_id`, and a user
-         *     sends no body. The sale's `eligibility_granted_by` controls who can make this request. A sale omits that field while it
-         *     is `"users"` by default.
+         *     sends no body. The sale's `eligibility_granted_by` controls who can make this request. Responses omit that field if you
+         *     have not set it and its value is `"users"`.
          *
          *     A sale without an eligibility window grants eligibility at any time before it closes. The shop can also grant it while
          *     the sale is a draft and before `eligibility_opens_at`. A revoked eligibility no longer counts against the limit and can
@@ -561,8 +566,8 @@ export interface paths {
          *     token. The payments guide (docs/guides/payments.md) explains the outcomes. The function `report` in
          *     `examples/payments/payment_adapter.py` signs and sends an event.
          *
-         *     The file `--payment-secret-file` holds one secret per line, and the gateway accepts a signature made with any of them. A
-         *     secret has the form `whsec_…`. Decode the base64 text after the prefix to get the HMAC key.
+         *     The file `--payment-secret-file` contains one secret per line, and the gateway accepts a signature made with any of
+         *     them. A secret has the form `whsec_…`. Decode the base64 text after the prefix to get the HMAC key.
          *
          *     To rotate a secret, add the new line and reload all gateways. Then make the sender sign with the new secret, remove the
          *     old line and reload again.
@@ -642,7 +647,7 @@ export interface paths {
          *     If no response arrives, or some items have the status 503 or 504, resend the whole batch. A batch counts as one request
          *     for rate limits (docs/reference/limits.md).
          *
-         *     A `unit_price` or more than 16 order lines in a sale that is no catalogue make the whole body invalid. An invalid
+         *     A `unit_price` or more than 16 order lines make the whole body invalid, unless the sale is a catalogue. An invalid
          *     cart (docs/reference/routes.md), such as one with two prices for a SKU, gets 400 in its own item, whose `field` is relative to
          *     that order.
          */
@@ -691,7 +696,7 @@ export interface paths {
          *
          *     - The units of the old order count as free, both in stock and in the user's limits.
          *     - Prices, checks and `pay_by` are those of a new order. With a user token, however, the old `pay_by` is kept, so that a
-         *       buyer cannot hold units indefinitely. Token claims are not checked again.
+         *       buyer cannot reserve units indefinitely. Token claims are not checked again.
          *     - If the new order is refused, the old order is unchanged.
          *
          *     Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
@@ -803,9 +808,9 @@ export interface paths {
          * @description This request requires a precondition header (docs/reference/http-api.md).
          *
          *     `parts` lists the SKUs that one unit is made of, such as
-         *     `[{"sku": "cup", "quantity": 1}, {"sku": "saucer", "quantity": 2}]`. The parts are fixed when the SKU is created, cannot
-         *     have parts themselves, and need data format 5. Such a SKU has no stock of its own: its figures are what the scarcest
-         *     part allows, and its offers have `"has_parts": true`. Leave it out when you add up stock.
+         *     `[{"sku": "cup", "quantity": 1}, {"sku": "saucer", "quantity": 2}]`. The parts are fixed when the SKU is created, and
+         *     cannot have parts themselves. Such a SKU has no stock of its own: its figures are what the scarcest part allows, and its
+         *     offers have `"has_parts": true`. Leave it out when you add up stock.
          */
         put: operations["putSku"];
         post?: never;
@@ -830,7 +835,7 @@ export interface paths {
          *     how many units can be assembled, so items that share a part show the same units.
          *
          *     This is a read: it needs no idempotency key, counts as one read for rate limits (docs/reference/limits.md), and works while
-         *     the cluster is on hold. It can return 501 `UNSUPPORTED` as long as any node runs release 0.5.0 or older.
+         *     the cluster is on hold.
          */
         post: operations["lookUpStock"];
         delete?: never;
@@ -1164,9 +1169,9 @@ export interface paths {
          *     and send the count with the SKU's `sold`, and with its ETag in `If-Match`. The SKU's `received` becomes
          *     `counted + sold - unshipped`, whatever was ordered in the meantime.
          *
-         *     With only the ETag, the count may date from any time between that `GET` and this request. Of the changes that are
-         *     possible in this period, the one nearest to zero is applied, so orders can hide a loss.
-         *     **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
+         *     If you send the ETag without `sold`, holdfast does not know whether you counted before or after the payments that
+         *     arrived since your `GET`. It applies the smallest correction that fits any moment in that period, so a lost unit can go
+         *     unnoticed. **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
          *
          *     With `If-Match`, the request is refused if the SKU's `received` or definition has changed in the meantime. Orders,
          *     payments and cancellations do not count as such changes. The same applies to adjustments and write-offs.
@@ -1174,14 +1179,16 @@ export interface paths {
          *     Use the ETag from `GET /v1/skus/{sku}`, because the ETag from a `PUT` covers only the definition. `If-Match` does not
          *     replace the `Idempotency-Key`: a retry with the same key returns the original response.
          *
-         *     Prefer `sold`: if only the ETag dates a count, its retry can get
-         *     `IDEMPOTENCY_KEY_REUSED` with another ETag, or at a gateway of release 0.5.0 or older. Without PostgreSQL, that can also
-         *     happen after the SKU has changed again, and a lower count under the same key can be mistaken for a retry. None of these
-         *     requests changes the stock.
+         *     Sending `sold` also makes retries reliable. With the ETag alone, reusing a key has these effects, none of which changes
+         *     the stock:
+         *
+         *     - A retry with a different ETag can get `IDEMPOTENCY_KEY_REUSED`.
+         *     - In a cluster without PostgreSQL, a retry can also get that problem if the SKU has changed again.
+         *     - In such a cluster, a lower count under the same key can be mistaken for a retry.
          *
          *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
-         *     its response has their number in `held_back`. A restored cluster responds with 503 `ARCHIVE_AWAY` while PostgreSQL cannot
-         *     be read, if the count has no `unshipped` or if that exceeds its `sold`.
+         *     its response has their number in `held_back`. That number comes from PostgreSQL. While a restored cluster cannot read
+         *     PostgreSQL, a count gets 503 `ARCHIVE_AWAY` if it omits `unshipped`, or if `unshipped` exceeds `sold`.
          */
         post: operations["countStock"];
         delete?: never;
@@ -1206,8 +1213,8 @@ export interface paths {
          *     and `version` too, so that a count gets 412 `STALE_VERSION` instead of undoing a later delivery or write-off.
          *
          *     A refused count does not affect the others. If the body itself is invalid, the response is 400 and nothing changes.
-         *     If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same keys.
-         *     Data format 1 has no counts, so each item gets 501 `UNSUPPORTED` there.
+         *     If no response arrives, resend the whole batch. If some items have the status 503 or 504, resend those with the same
+         *     keys.
          */
         post: operations["countStocks"];
         delete?: never;
@@ -1227,7 +1234,7 @@ export interface paths {
         put?: never;
         /**
          * Write off lost units
-         * @description A write-off takes available units first, and then units that orders hold.
+         * @description A write-off takes available units first, and then reserved or sold units.
          */
         post: operations["writeOffStock"];
         delete?: never;
@@ -1335,9 +1342,9 @@ export interface paths {
          *     - You can undo it with `POST /v1/sales/{sale}/clear` or `holdfastctl sale clear SALE`.
          *
          *     Clearing pauses the sale, cancels or refunds all orders, restocks their units, and removes eligibilities, entries and
-         *     strikes. From data format 6 on, it also restocks the units that refunds and exchanges wrote off, except those that were
-         *     `missing` then. Clear a rehearsal before you count or adjust its stock, or these units are added twice. As with any
-         *     refund, you must pay back money that was really paid.
+         *     strikes. It also restocks the units that refunds and exchanges wrote off, except those that were `missing` then. Clear a
+         *     rehearsal before you count or adjust its stock, or these units are added twice. As with any refund, you must pay back
+         *     money that was really paid.
          *
          *     Clearing also frees the idempotency keys of the sale's orders, refusals and order changes, so you can rehearse with the
          *     keys that you will use later. For the same reason, stop any program that still retries a rehearsal request before you
@@ -1474,23 +1481,25 @@ export interface paths {
          * @description Records a refund. holdfast does not move money: pay the returned `refunded_now` back through your payment platform,
          *     unless the checkout service (docs/guides/checkout-service.md) does.
          *
-         *     With `lines` or `amount`, the request needs an `Idempotency-Key`. With neither, everything that remains of the order is
-         *     refunded. From data format (docs/operations/upgrade.md) 6 on, you can send both: these units are
-         *     then refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or to restock a unit whose
-         *     money the payment platform has already returned. An order with a kept fee stays `paid` without units. A later refund of
-         *     the last unit without `amount` returns all remaining money, including kept fees.
+         *     Send `lines` to refund units, or `amount` to refund only money. Either needs an `Idempotency-Key`. If you send neither,
+         *     everything that remains of the order is refunded.
+         *
+         *     If you send both, the units are refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or
+         *     to restock a unit whose money the payment platform has already returned. An order with a kept fee stays `paid` without
+         *     units. A later refund of the last unit without `amount` returns all remaining money, including kept fees.
          *
          *     - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
          *       with `REFUND_TOO_LARGE`.
-         *     - After a price cut, earlier refunds can lower the refund of `lines`. From format 8 on, the response then has a
-         *       `deduction`, and you can prevent it by marking those refunds as `goodwill` (docs/guides/refunds.md).
+         *     - After a price cut, earlier refunds can lower the refund of `lines`. The response then has a `deduction`, and you can
+         *       prevent it by marking those refunds as `goodwill` (docs/guides/refunds.md).
          *     - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
          *       `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
-         *     - Since format 6, a `refunded` order accepts `lines` with `restock` and an `amount` of 0 if its last refund wrote
-         *       units off, as a full refund at the payment platform does. The named units go back on sale, each at most once, and
+         *     - You can restock a `refunded` order whose last refund wrote units off, as a full refund at the payment platform does.
+         *       Send `lines` with `restock` and an `amount` of 0. The named units go back on sale, each at most once, and
          *       `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
-         *       The events show three steps without money: all these units count as sold again, the named ones are restocked, and the
-         *       others are written off again. The last event is a further `order.refunded`, whose `refunded_now` is 0.
+         *     - Such a restock appears in the events as three steps that move no money. First, all written-off units of the order
+         *       count as sold again. Then the named units are restocked, and finally the others are written off again. The last
+         *       event is a further `order.refunded`, whose `refunded_now` is 0.
          *     - An order in the status `refund_due` can only be refunded in full, and its refund does not change stock. `refunded_now`
          *       excludes money that was already refunded on the payment platform (docs/guides/refunds.md).
          */
@@ -1513,14 +1522,13 @@ export interface paths {
         /**
          * Exchange an order
          * @description Atomically moves a paid or unpaid order to other units of the same sale, to another user, or both. It also works after
-         *     the sale has ended, and needs data format 5. Read the guide (docs/guides/exchanges.md) before you exchange goods that
-         *     have been shipped.
+         *     the sale has ended. Read the guide (docs/guides/exchanges.md) before you exchange goods that have been shipped.
          *
          *     A user can send only `lines` of the same price, and only until the sale's `buyer_exchange_until`.
          *
          *     A user cannot exchange an order that has `"exchanges_closed": true`. A `shop`, `support` or `admin` key
          *     sets this field (docs/guides/exchanges.md) to `true` or `false` with
-         *     `PATCH /v1/orders/{order}`, which needs data format 6. Responses omit it while it is false.
+         *     `PATCH /v1/orders/{order}`. Responses omit it while it is false.
          */
         post: operations["exchangeOrder"];
         delete?: never;
@@ -1804,7 +1812,7 @@ export interface components {
             received: number;
             /**
              * Format: int64
-             * @description the written-off units that orders still hold: available + reserved + sold = received + missing
+             * @description the written-off units that are still reserved or sold: available + reserved + sold = received + missing
              */
             missing?: number;
             /**
@@ -1866,7 +1874,7 @@ export interface components {
                 received?: number;
                 /**
                  * Format: int64
-                 * @description the written-off units that orders still hold: available + reserved + sold = received + missing
+                 * @description the written-off units that are still reserved or sold: available + reserved + sold = received + missing
                  */
                 missing?: number;
                 /**
@@ -1940,7 +1948,7 @@ export interface components {
             readonly received?: number;
             /**
              * Format: int64
-             * @description the written-off units that orders still hold: available + reserved + sold = received + missing
+             * @description the written-off units that are still reserved or sold: available + reserved + sold = received + missing
              */
             readonly missing?: number;
             /**
@@ -1993,7 +2001,7 @@ export interface components {
             unshipped?: number;
             /**
              * Format: int64
-             * @description the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect the result
+             * @description the SKU's `sold` at the time when you determined `unshipped`; later orders then do not affect the result
              */
             sold?: number;
             /** @description why you make this change, as free text */
@@ -2018,7 +2026,7 @@ export interface components {
                 unshipped?: number;
                 /**
                  * Format: int64
-                 * @description the SKU's `sold` at the time for which `unshipped` is true; later orders then do not affect the result
+                 * @description the SKU's `sold` at the time when you determined `unshipped`; later orders then do not affect the result
                  */
                 sold?: number;
                 /** @description why you make this change, as free text */
@@ -2082,7 +2090,7 @@ export interface components {
         WriteOff: {
             /**
              * Format: int64
-             * @description lost units, whether or not orders hold them
+             * @description lost units, whether available, reserved or sold
              */
             units: number;
             /** @description why you make this change, as free text */
@@ -2100,7 +2108,7 @@ export interface components {
             reason?: string;
             /**
              * Format: int64
-             * @description lost units of the SKU that orders still hold
+             * @description lost units of the SKU that are still reserved or sold
              */
             missing?: number;
             /** @description the orders that cannot be fulfilled */
@@ -2131,7 +2139,7 @@ export interface components {
             created_at: string;
             /**
              * Format: int64
-             * @description units of the SKU that the order holds
+             * @description units of the SKU in the order
              */
             units: number;
             /**
@@ -2178,7 +2186,7 @@ export interface components {
             received: number;
             /**
              * Format: int64
-             * @description the written-off units that orders still hold
+             * @description the written-off units that are still reserved or sold
              */
             missing: number;
             /** @description for a refund: the order */
@@ -3538,7 +3546,7 @@ export interface components {
                 refunded: number;
                 /**
                  * Format: int64
-                 * @description from data format 6 on: the units that left the stock with the refund that ended the order, and that can still be restocked; absent if there are none
+                 * @description the units that the order's final refund wrote off, and that you can still restock; absent if there are none
                  */
                 restockable?: number;
             }[];
@@ -3615,7 +3623,7 @@ export interface components {
             goodwill_amount?: number;
             /**
              * Format: int64
-             * @description from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
+             * @description identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
              */
             strike_id?: number;
         };
@@ -3682,7 +3690,7 @@ export interface components {
         };
         /** @description send `lines`, `user_id` or both */
         OrderExchange: {
-            /** @description all units of the new order; default: those that the order holds */
+            /** @description all units of the new order; default: the units of the old order */
             lines?: {
                 /** @description the SKU */
                 sku: components["schemas"]["Id"];
@@ -3730,11 +3738,11 @@ export interface components {
              * @description if the old order was paid: the difference to return to the buyer
              */
             refunded_now?: number;
-            /** @description from data format 8 on: present if earlier refunds have lowered `refunded_now` */
+            /** @description present if earlier refunds have lowered `refunded_now` */
             deduction?: components["schemas"]["Deduction"];
         };
         OrderRefund: {
-            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. From data format 7 on, a price cut that was refunded can lower that amount. They no longer count as sold or against the user's limits */
+            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. If you have already refunded a price cut, the amount can be lower. The units no longer count as sold or against the user's limits */
             lines?: {
                 /** @description the SKU */
                 sku: components["schemas"]["Id"];
@@ -3746,12 +3754,12 @@ export interface components {
             }[];
             /**
              * Format: int64
-             * @description refunds this much money, in minor units. Without `lines` it must not be 0, and the units stay sold unless it is all that remains and not `goodwill`. With `lines` it replaces their price
+             * @description refunds this much money, in minor units. With `lines`, it replaces their price. Without `lines`, it must not be 0, and the units stay sold. Refunding all remaining money also refunds the units, unless you set `goodwill`
              */
             amount?: number;
             /** @description puts the refunded units back on sale; with `amount`, it needs `lines`; default: false */
             restock?: boolean;
-            /** @description from data format 8 on: the refund is not deducted from a later return or exchange while the order holds enough money. It needs `amount`, and cannot have `lines`; default: false */
+            /** @description the refund is not deducted from a later return or exchange, as long as enough of the payment remains. It needs `amount`, and cannot have `lines`; default: false */
             goodwill?: boolean;
             /** @description why you make this change, as free text */
             reason?: string;
@@ -3772,7 +3780,7 @@ export interface components {
              * @description the total of all refunds of the order
              */
             refunded_amount?: number;
-            /** @description from data format 8 on: present if earlier refunds have lowered `refunded_now` */
+            /** @description present if earlier refunds have lowered `refunded_now` */
             deduction?: components["schemas"]["Deduction"];
         };
         Deduction: {
@@ -3781,7 +3789,7 @@ export interface components {
              * @description how much less is refunded than was paid, in minor units
              */
             amount: number;
-            /** @description `PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if the order holds no more money */
+            /** @description `PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if nothing remains of the payment */
             reason: string;
             /** @description an explanation for staff; its wording can change */
             detail: string;
@@ -3920,11 +3928,11 @@ export interface components {
              * @description when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as on time even if it is reported late
              */
             paid_at?: string | number | null;
-            /** @description for payment.succeeded: they replace the order's extras if they add up to `amount` with its order lines. Anything else is ignored */
+            /** @description for payment.succeeded: they replace the order's extras if they and the order lines add up to `amount`. Otherwise, they are ignored */
             extras?: components["schemas"]["ExtraPut"][] | null;
             /**
              * Format: int64
-             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher, unless only a replacement raised it and no discount comes back. Ignored before data format 6
+             * @description the order's version when the checkout began; if the order's extras have changed since then, the payment's extras can be ignored (docs/guides/totals.md)
              */
             order_version?: string | number | null;
             /**
@@ -3959,11 +3967,11 @@ export interface components {
                  * @description when the money was sent (RFC 3339 or Unix time in seconds); a payment sent on time counts as on time even if it is reported late
                  */
                 paid_at?: string | number | null;
-                /** @description for payment.succeeded: they replace the order's extras if they add up to `amount` with its order lines. Anything else is ignored */
+                /** @description for payment.succeeded: they replace the order's extras if they and the order lines add up to `amount`. Otherwise, they are ignored */
                 extras?: components["schemas"]["ExtraPut"][] | null;
                 /**
                  * Format: int64
-                 * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher, unless only a replacement raised it and no discount comes back. Ignored before data format 6
+                 * @description the order's version when the checkout began; if the order's extras have changed since then, the payment's extras can be ignored (docs/guides/totals.md)
                  */
                 order_version?: string | number | null;
                 /**
@@ -3998,7 +4006,7 @@ export interface components {
             extras?: components["schemas"]["ExtraPut"][];
             /**
              * Format: int64
-             * @description the order's version when the checkout began; the payment's extras do not count if the order's extras_version is higher, unless only a replacement raised it and no discount comes back. Ignored before data format 6
+             * @description the order's version when the checkout began; if the order's extras have changed since then, the payment's extras can be ignored (docs/guides/totals.md)
              */
             order_version?: number;
             /**
@@ -4006,7 +4014,7 @@ export interface components {
              * @description when the money was sent
              */
             paid_at?: string;
-            /** @description accept a late payment even if the sale refunds late payments, or the units are the next sale's stock; needs data format 8 */
+            /** @description accept a late payment even if the sale refunds late payments, or the units are the next sale's stock */
             accept_late?: boolean;
         };
         OrderPaid: {
@@ -4739,7 +4747,7 @@ export interface components {
                 p50_us: number[];
                 /** @description the 99th percentile of the response time, in microseconds */
                 p99_us: number[];
-                /** @description orders placed in the whole cluster; absent if the leader runs an older release */
+                /** @description orders placed in the whole cluster; it can be absent during an upgrade */
                 cluster_placed?: number[];
                 /** @description orders that got 429 or 503 */
                 turned_away: number[];
@@ -4937,7 +4945,7 @@ export interface components {
             goodwill_amount?: number;
             /**
              * Format: int64
-             * @description from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
+             * @description identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
              */
             strike_id?: number;
             /**
@@ -5044,7 +5052,7 @@ export interface components {
             goodwill_amount?: number;
             /**
              * Format: int64
-             * @description from data format 8 on: identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
+             * @description identifies the strike that the order's expiry earned; absent if it earned none, or a payment has removed it
              */
             strike_id?: number;
             /**
@@ -5065,7 +5073,7 @@ export interface components {
             by?: string;
             /** @description the reason given */
             reason?: string;
-            /** @description for a refund: the id of the order's payment; absent if the order has none of its own, and in events from before migration 33. PostgreSQL adds it with an update, so a publication of inserts lacks it */
+            /** @description for a refund: the id of the order's payment; absent if the order has none of its own. The field is added by an `UPDATE` of the outbox row, so logical replication that publishes only inserts does not see it */
             payment?: string;
             /**
              * Format: date-time
@@ -5175,7 +5183,7 @@ export interface components {
             received: number;
             /**
              * Format: int64
-             * @description the written-off units that orders still hold
+             * @description the written-off units that are still reserved or sold
              */
             missing: number;
             /**
@@ -7076,7 +7084,7 @@ export interface components {
         ETag: string;
         /** @description the URL of the new resource */
         Location: string;
-        /** @description on a retried order: its current status, if a node supplies it promptly */
+        /** @description on a retried order: its current status, if the gateway can read the order in time */
         "Holdfast-Order-Status": components["schemas"]["OrderStatus"];
         /** @description this is the stored response; nothing was executed again */
         "Idempotency-Replayed": "true";
