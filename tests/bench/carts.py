@@ -66,7 +66,6 @@ class Holdfast:
         self.key = add_shop_key(cluster)
         stock = pathlib.Path(cluster.dir, "stock.csv")
         stock.write_text("sku,received\n" + "".join(f"sku-{n},1000000000\n" for n in range(skus + 1)))
-        cluster.control("cluster", "format", "raise", "--to", 8, "--confirm", 8)
         cluster.control("sku", "import", stock)
         cluster.drain()
 

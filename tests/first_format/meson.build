@@ -3,3 +3,4 @@
 first_format = executable('holdfastd', files('../../server/main.c', '../../server/group/beginning.c'),
   c_args: '-DBEGINNING_FORMAT=FORMAT_INITIAL', dependencies: [server_dep])
 subdir('5')
+subdir('7')

@@ -17,7 +17,7 @@ lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c'
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
 data_formats = ['1', '2', '3', '4', '5', '6', '7', '8']
-released_format = '7' # that of new clusters
+released_format = '8' # that of new clusters
 foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach

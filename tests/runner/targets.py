@@ -7,7 +7,7 @@ from typing import Any
 
 from stages import Build, Run, Stage
 
-EARLIER_FORMATS = ("tests/first_format/holdfastd", "tests/first_format/5/holdfastd")
+EARLIER_FORMATS = ("tests/first_format/holdfastd", "tests/first_format/5/holdfastd", "tests/first_format/7/holdfastd")
 
 
 def introspect(build: Build, what: str) -> Any:

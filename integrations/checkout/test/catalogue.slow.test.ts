@@ -7,7 +7,6 @@ import { ROLES, StaffMember, TEAM } from "./support/staff.js"
 const OWNER = "owner@shop.example"
 const shop = await Shop.start({ config: { ...ROLES, owner: { addresses: [OWNER] }, front_page: true }, serve: false })
 after(() => shop.stop())
-await shop.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
 const drop = await shop.createSale({ title: "Runner" })
 await shop.admin.call("putSale",
     { path: { sale: "all-year" }, headers: { "If-None-Match": "*" }, body: { catalogue: true, currency: "EUR" } })

@@ -16,10 +16,6 @@ describe("with a cluster", { timeout: 400_000 }, () => {
             describe(part.name, { concurrency: 1 }, () => part(cluster))
         }
     })
-    describe("events", () => {
-        // Some fields need this format. The parts above run in that of a new cluster.
-        before(() => cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8"))
-        events(cluster)
-    })
+    describe("events", () => events(cluster))
     describe("alone", () => frozenNode(cluster))
 })

@@ -34,7 +34,7 @@ test('backup-restore', find_program('python3'), args: [files('backup_restore.py'
 
 # What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_preorders_pause_their_sale
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
-  depends: [holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [format_7, holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # Applying the losses without a shell. Without names, the script runs every scenario of restore-losses in both of its ways.
 test('restore-apply', find_program('python3'),

@@ -37,6 +37,8 @@ class Losses(unittest.TestCase):
             self.cluster.holdfastd = first_format.program(BUILD)
         elif "units_and_money" in self.id() or "format_6" in self.id():  # these raise it to format 6
             self.cluster.holdfastd = first_format.program(BUILD, 5)
+        elif "format_7" in self.id():
+            self.cluster.holdfastd = first_format.program(BUILD, 7)
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
@@ -285,7 +287,6 @@ class Losses(unittest.TestCase):
     def test_the_controls_of_a_closed_sale_are_repeated(self):
         """In the backup, the payment is listed for refund, and the sale is open beyond its later closing time."""
         cluster = self.cluster
-        cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
         cluster.stage.put_sku("A", 1)
         cluster.stage.put_sale("S", ["A"], late_payment="refund", buyer_exchange_until="2099-01-01T00:00:00Z")
         order = self.order("late")
@@ -444,7 +445,6 @@ class Losses(unittest.TestCase):
             self.cluster.stage.put_sku(sku, 50)
         self.cluster.ctl("sku", "put", "--", ODD)
         self.cluster.ctl("sku", "adjust", "--", ODD, "50")
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
         paid = [cart("--line=A", "--price=A=500", "--line=B", "--price=B=1000") for _ in range(6)]
         for order in paid:
@@ -476,7 +476,7 @@ class Losses(unittest.TestCase):
         self.resume()
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_a_lost_catalogue_needs_its_format(self):
+    def test_a_lost_catalogue_needs_more_than_format_7(self):
         self.cluster.stage.put_sku("A", 5)
         self.save()
         self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
@@ -490,7 +490,6 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.sellable(), 3)
 
     def open_catalogue(self):
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
 
     def test_carts_leave_a_delivery_to_lost_preorders(self):
@@ -568,7 +567,6 @@ class Losses(unittest.TestCase):
         self.order("a")
         self.order("b")
         _, losses = self.lose()
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.repeat(losses)
         self.assertEqual([(row["action"], row["details"]["units"]) for row in self.resume() if row["kind"] == "stock"],
                          [("held_back", 1), ("manual", 1)])
@@ -878,7 +876,7 @@ class Losses(unittest.TestCase):
             FROM holdfast.outbox o JOIN holdfast.set_aside a
                 ON a.kind = 'event' AND (a.content ->> 'sequence')::bigint = o.sequence"""), "t|t|t")
 
-    def test_lost_goodwill_keeps_its_mark(self):
+    def test_lost_goodwill_keeps_its_mark_after_a_restore_to_format_7(self):
         self.sale({"A": 9})
         part, whole = self.bought("a", "A", 2), self.bought("b", "A", 1)
         self.cluster.ctl_json("order", "refund", whole, "--line", "A", "--amount", "0")  # so that its goodwill ends it

@@ -70,6 +70,10 @@ test('ctl-rollback', find_program('python3'), args: [files('rollback.py'), meson
 test('ctl-rollback-cases', find_program('python3'),
   args: [files('rollback.py'), meson.project_build_root(), '--except', rollback_sample],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
+test('ctl-rollback-format-7', find_program('python3'),
+  args: [files('rollback.py'), meson.project_build_root(), '--format-7', '--except', 'three_hosts_with_the_backup',
+    'three_hosts_with_the_backup_elsewhere'],
+  depends: [format_7, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 
@@ -84,7 +88,7 @@ test('ctl-orders', find_program('python3'), args: [files('ctl_orders.py'), meson
 # Catalogue sales in holdfastctl and in PostgreSQL.
 test('ctl-catalogue', find_program('python3'),
   args: [files('ctl_catalogue.py'), meson.project_build_root(), '--except', 'test_pages_of_long_carts'],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [format_7, holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
 test('ctl-catalogue-pages', find_program('python3'),
   args: [files('ctl_catalogue.py'), meson.project_build_root(), 'test_pages_of_long_carts'],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'bench', timeout: 300)

@@ -561,7 +561,6 @@ def test_carts_return_from_the_log(shop):
     skus = [f"sku-{i}" for i in range(20)]
     with host.running():
         host.copy_backup("first")
-        host.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         host.ctl("sku", "import", "-", "--yes", stdin="sku,stock\n" + "".join(f"{sku},5\n" for sku in ("A", *skus)))
         host.ctl("sale", "put", "s", "--catalogue", "--currency", "EUR")
         order = host.ctl_json("order", "place", "s", "--user", "guest", *(f"--line={sku}" for sku in skus),

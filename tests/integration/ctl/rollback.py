@@ -1,23 +1,38 @@
 #!/usr/bin/env python3
 """Hosts that are put back to a copy of their disks, while PostgreSQL keeps running: the hold, and `holdfastctl recover`.
 
-Usage: rollback.py BUILD [TEST...]
+Usage: rollback.py BUILD [--format-7] [TEST...]
+
+With --format-7, a cluster of one host begins in that data format, whose leaders log no ID of their history.
 """
 import contextlib
 import json
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import uuid
 
 import harness
+import first_format
 import own_network
 from holdfastctl import FAILURE, REFUSED
 from private_pg import PrivatePostgres, psql
 from processes import wait
 from recover import PLAIN, UNITS, Host, Shop
 from skips import require_postgres
+
+
+class ShopInFormat7(Shop):
+    def set_up(self, **how):
+        host = super().set_up(**how)
+        with subprocess.Popen([first_format.program(harness.build(), 7), "--config", host.dir / "node.ini"]) as node:
+            try:
+                wait("format 7", lambda: (host.ctl_json("cluster", "format", status=None) or {}).get("format") == 7)
+            finally:
+                node.terminate()
+        return host
 
 
 def copy_disk(host):
@@ -291,7 +306,8 @@ def test_last_units_sold_twice(shop):
     recover(shop, host, says="too few units for all of their orders: 1")
     with host.running():
         rows = save_losses(host)
-        assert [(row["id"], row["details"]["missing"]) for row in rows if "cover_missing_units" in row["tasks"]] == [("A", 1)]
+        lacking = "missing" if isinstance(shop, ShopInFormat7) else "oversold"
+        assert [(row["id"], row["details"][lacking]) for row in rows if "cover_missing_units" in row["tasks"]] == [("A", 1)]
         shortfall, order = [row for row in rows if row["obstacle"] == "not_in_stock"]
         host.resume()
         release = ["cluster", "apply-losses", "losses.json", "--release", order["id"], "--yes"]
@@ -494,13 +510,17 @@ def test_three_hosts_with_the_backup_elsewhere(shop):
 
 def main():
     require_postgres()
+    new_shop = Shop
+    if "--format-7" in sys.argv:
+        sys.argv.remove("--format-7")
+        new_shop = ShopInFormat7
     for number in 1, 2, 3:
         subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
 
     @contextlib.contextmanager
     def shop(name):
         with tempfile.TemporaryDirectory(prefix="holdfast-rollback-", dir="/var/tmp") as folder, contextlib.chdir(folder):
-            yield Shop(server, name)
+            yield new_shop(server, name)
 
     with PrivatePostgres() as server:
         harness.run_tests(globals(), fixture=shop)

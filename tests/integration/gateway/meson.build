@@ -36,7 +36,7 @@ foreach name : ['order_totals', 'order_exchanges']
     suite: 'main', timeout: 300, depends: [first_format, format_5, holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
-test('catalogue_http', find_program('python3'), args: [files('catalogue_http.py'), holdfast_gateway, holdfastd],
+test('catalogue_http', find_program('python3'), args: [files('catalogue_http.py'), holdfast_gateway, format_7],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 
 foreach name, suite : {'large_pages': 'cluster', 'small_pages_are_cheap': 'bench'}

@@ -54,7 +54,6 @@ def count_while(stage, is_selling):
 def open_shop(cluster):
     stock = pathlib.Path(cluster.path("stock.csv"))
     stock.write_text("sku,received\n" + "".join(f"{sku},{UNITS}\n" for sku in SKUS))
-    cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
     cluster.ctl("sku", "import", stock, timeout=300)
     cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
     cluster.stage.put_sale("drop", [SHARED], allocation="line")

@@ -8,6 +8,7 @@ import re
 import shlex
 
 import harness
+import first_format
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from holdfastctl import REFUSED
@@ -140,6 +141,6 @@ def test_a_late_cart_without_prices_gets_the_same_advice(shop):
 
 if __name__ == "__main__":
     require_postgres()
-    with cluster_with_postgres(BUILD, "--shards", "4") as (CLUSTER, _, URL):
+    with cluster_with_postgres(BUILD, "--shards", "4", holdfastd=first_format.program(BUILD, 7)) as (CLUSTER, _, URL):
         SHOP = Shop(CLUSTER, URL)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))

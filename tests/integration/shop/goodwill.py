@@ -7,6 +7,7 @@ import contextlib
 import json
 
 import harness
+import first_format
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from holdfastctl import REFUSED, USAGE
@@ -106,6 +107,6 @@ def test_payments_days_later_lift_the_denials(shop):
 
 if __name__ == "__main__":
     require_postgres()
-    with cluster_with_postgres(BUILD, "--shards", "4") as PARTS:
+    with cluster_with_postgres(BUILD, "--shards", "4", holdfastd=first_format.program(BUILD, 7)) as PARTS:
         SHOP = Shop(*PARTS)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))

@@ -48,13 +48,13 @@ test('recalled-orders', find_program('python3'), args: [files('recalled_orders.p
   depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
 test('closed-sales', find_program('python3'), args: [files('closed_sales.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 test('goodwill-refunds', find_program('python3'), args: [files('goodwill.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
+  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
 
 test('recall-room', find_program('python3'), args: [files('recall_room.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # The proof of a draw a month later. One test: tests/integration/shop/draw_lists.py build test_without_postgres
 test('draw-lists', find_program('python3'), args: [files('draw_lists.py'), meson.project_build_root()],

@@ -7,6 +7,7 @@ import concurrent.futures
 import contextlib
 
 import harness
+import first_format
 from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
@@ -97,6 +98,7 @@ def test_recalled_orders_make_room(shop):
 
 if __name__ == "__main__":
     require_postgres()
-    with cluster_with_postgres(BUILD, "--shards", "4", "--orders-max", str(ORDERS_MAX)) as (CLUSTER, _, URL):
+    with cluster_with_postgres(BUILD, "--shards", "4", "--orders-max", str(ORDERS_MAX),
+                               holdfastd=first_format.program(BUILD, 7)) as (CLUSTER, _, URL):
         SHOP = Shop(CLUSTER, URL)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))
