@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks what can go stale in the manual: paths, commands, flags, counts, dates in examples, exposed secrets, and
-format rules.
+what it says about data formats.
 
 Usage: manual.py ROOT     Prints each finding as path:line: what; exits 1 if there is one.
 """
@@ -32,6 +32,9 @@ FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['
 # A redirection creates a file that every user can read, unless the umask was set.
 SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credential|tar|dump)\b)", re.IGNORECASE)
 FORMAT_RULE = re.compile(r'RULE\((\w+), +(\d+), "([^"]*)"')
+# Also matches "formats before 6" and "[data format](upgrade.md) 6", but not the anchor "#limitations-of-format-6".
+NUMBERED_FORMAT = re.compile(r"\bformats?(\]\([^)]*\))? ((before|after|from|to|up to|raise --to) )?\d+\b", re.IGNORECASE)
+PAGES_ABOUT_FORMATS = ("docs/reference/compatibility.md", "docs/operations/upgrade.md", "docs/internals/design/engine.md")
 
 Line = tuple[str, str]  # The place as path:line, and the text.
 
@@ -130,13 +133,21 @@ def format_rules(root: pathlib.Path) -> Iterator[str]:
             yield f'{page}:1: the {heading} lack "{before}" ({name})'
 
 
+def numbered_formats(lines: list[Line]) -> Iterator[str]:
+    """The manual describes a new cluster, whose reader need not know which format introduced a rule."""
+    for place, line in lines:
+        is_checked = place.startswith(("docs/", "README.md")) and not place.startswith(PAGES_ABOUT_FORMATS)
+        if is_checked and NUMBERED_FORMAT.search(line):
+            yield f"{place}: this names a data format by number; move the difference to docs/reference/compatibility.md"
+
+
 def main() -> int:
     root = pathlib.Path(sys.argv[1]).resolve()
     files = source_files(root)
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
                 *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages),
-                *printed_headings(root, files), *format_rules(root)]
+                *printed_headings(root, files), *format_rules(root), *numbered_formats(pages)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
 

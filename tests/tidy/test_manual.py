@@ -37,6 +37,13 @@ CASES = [
     ("README.md", "```sh\numask 077\nopenssl rand 8 >a.secret\n```", None),
     ("proto/format_rules.h", 'RULE(GIFT, 7, "gifts are free")', 'format 6 lack "gifts are free"'),
     ("proto/format_rules.h", 'RULE(PAUSE, 8, "a pause ends a hold")', "format 7 lack"),
+    ("docs/guides/b.md", "From data format 7 on, gifts are free.", "b.md:1: this names a data format by number"),
+    ("docs/guides/b.md", "Gifts need [data format](a.md#disk-full) 7.", "a data format by number"),
+    ("docs/guides/b.md", "Formats before 7 have no gifts.", "a data format by number"),
+    ("README.md", "First run `cluster format raise --to 7`.", "a data format by number"),
+    ("docs/guides/b.md", "[Older data formats](compatibility.md#limitations-of-format-6) have no gifts.", None),
+    ("docs/operations/upgrade.md", "Raise the data format to 7.", None),
+    ("tests/golden/README.md", "These files are in format 7.", None),
 ]
 
 
