@@ -32,16 +32,16 @@ endforeach
 test('backup-restore', find_program('python3'), args: [files('backup_restore.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
-# What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_preorders_pause_their_sale
+# What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_preorders_pause_their_sale_in_format_7
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
   depends: [format_7, holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # Applying the losses without a shell. Without names, the script runs every scenario of restore-losses in both of its ways.
 test('restore-apply', find_program('python3'),
   args: [files('restore_apply.py'), meson.project_build_root(), 'Applied.test_nothing_is_done_unasked',
-    'Applied.test_a_refused_exchange_keeps_its_units_off_sale', 'Applied.test_rows_that_must_wait',
+    'Applied.test_a_refused_exchange_keeps_its_units_off_sale', 'Applied.test_rows_that_must_wait_in_format_7',
     'Applied.test_lost_kits_hold_back_their_parts', 'Interrupted.test_lost_exchanges'],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # The continuous backup. One test: tests/integration/cluster/backup_service.py build Service.test_gap_and_damage
 test('backup-service', find_program('python3'), args: [files('backup_service.py'), meson.project_build_root()],

@@ -155,7 +155,7 @@ class Applied(restore_losses.Losses):
         self.assertEqual(self.stock(), stock)
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_rows_that_must_wait(self):
+    def test_rows_that_must_wait_in_format_7(self):
         """A clearing waits for its refunds, a draw for the end of the hold, and what follows a shortfall for a decision."""
         ctl = self.cluster.ctl
         self.cluster.stage.put_sku("A", 1)

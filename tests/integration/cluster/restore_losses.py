@@ -559,14 +559,16 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("sku", "count", "A", "11")
         self.assertEqual(self.sellable("shop"), 5)
 
-    def test_a_shortfall_pauses_a_lost_catalogue(self):
+    def test_a_shortfall_pauses_a_lost_catalogue_in_format_7(self):
         self.cluster.stage.put_sku("A", 1)
         self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 5}])
         self.save()
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.open_catalogue()
         self.order("a")
         self.order("b")
         _, losses = self.lose()
+        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.repeat(losses)
         self.assertEqual([(row["action"], row["details"]["units"]) for row in self.resume() if row["kind"] == "stock"],
                          [("held_back", 1), ("manual", 1)])
@@ -688,7 +690,7 @@ class Losses(unittest.TestCase):
         self.assertEqual((again["orders"], again["pseudonym"], traces()), (1, erased["pseudonym"], ""))
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_a_short_part_pauses_the_sales_of_its_kits(self):
+    def test_a_short_part_pauses_the_sales_of_its_kits_in_format_7(self):
         self.cluster.stage.put_sku("cup", 1)
         self.cluster.ctl_json("sku", "put", "pair", "--part", "cup=2")
         self.cluster.stage.put_sale("S", ["pair"], offers=[{"sku": "pair", "unit_price": 250, "oversell_allowance": 3}])
@@ -1271,7 +1273,7 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 0)
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_lost_preorders_pause_their_sale(self):
+    def test_lost_preorders_pause_their_sale_in_format_7(self):
         self.cluster.stage.put_sku("A", 1)
         self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
         self.save()
