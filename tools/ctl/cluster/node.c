@@ -60,7 +60,7 @@ enum ctl_exit node_verify(struct ctl *ctl)
         return CTL_FAILURE;
     }
     ctl_say("%s: the node cannot start with this directory", directory);
-    ctl_hint("holdfastctl node rebuild %s, but only if a majority of the other voters is healthy",
+    ctl_hint("holdfastctl node rebuild %s, but only if the other voters form a healthy majority",
              shell_word(directory));
     return CTL_FAILURE;
 }
@@ -78,7 +78,7 @@ enum ctl_exit node_rebuild(struct ctl *ctl)
     enum ctl_exit rv = ctl_confirm(
         ctl, directory,
         "the data directory will be moved aside, and the node will copy the data from the other "
-        "nodes at its next start. This is safe only if a majority of the other voters is healthy");
+        "nodes at its next start. This is safe only if the other voters form a healthy majority");
     if (rv != CTL_OK) {
         return rv;
     }

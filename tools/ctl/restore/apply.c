@@ -179,7 +179,8 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
     }
     bool releases_units = json_object_get(json_array_get(job->steps, 0), "undo") != NULL;
     if (releases_units && !a->is_on_hold && !apply_has_begun(&a->journal, job->name)) {
-        return json_string("selling has resumed, so a buyer could take the units of this exchange");
+        return json_string("selling has resumed, so a buyer could take the units of this exchange; "
+                           "see docs/reference/restore-losses.md#if-you-have-already-resumed");
     }
     return NULL;
 }
