@@ -21,15 +21,17 @@ const keysOf = (...words: string[]) => new Set(words.map(keyOf))
 const YES = keysOf("yes", "y", "true", "t", "ja", "wahr", "oui", "vrai", "sí", "verdadero", "是")
 const NO = keysOf("no", "n", "false", "f", "nein", "falsch", "non", "faux", "falso", "否")
 const SUBSCRIBED = keysOf("subscribed", "active", "confirmed", "enabled", "opted in", "opt-in", "express", "explicit", "implied",
-    "implicit", "aktiv", "angemeldet", "abonniert", "bestätigt", "actif", "abonné", "inscrit", "activo", "suscrito", "已订阅")
+    "implicit", "subscribe",
+    "aktiv", "angemeldet", "abonniert", "bestätigt", "actif", "abonné", "inscrit", "activo", "suscrito", "已订阅")
 const NOT_SUBSCRIBED = keysOf("unsubscribed", "non-subscribed", "not subscribed", "never subscribed", "opted out", "opt-out",
     "inactive", "disabled", "cancelled", "canceled", "expired", "archived", "deleted", "removed", "redacted", "transactional",
     "pending", "pending confirmation", "awaiting confirmation", "unconfirmed", "not confirmed", "cleaned", "bounced", "invalid",
-    "undeliverable", "suppressed", "complained", "spam complaint", "junk", "blocked", "blacklisted", "blocklisted",
+    "undeliverable", "suppressed", "complained", "spam complaint", "junk", "blocked", "blacklisted", "blocklisted", "unsubscribe",
     "inaktiv", "abgemeldet", "nicht abonniert", "unbestätigt", "gesperrt", "inactif", "désabonné", "désinscrit", "non abonné",
     "inactivo", "dado de baja", "no suscrito", "已退订", "未订阅")
 
-const EMPTY = /^(null|\\N|\[\s*\]|0000-00-00[ 0:]*)?$/i
+const EMPTY = /^(null|\\N|0000-00-00[ 0:]*)?$/i
+const EMPTY_LIST = /^\[\s*\]$/
 /** In digits, with the month's name, as a spreadsheet's day number, or in Unix time. */
 const DATES = [/^\d{1,4}([-/.])\s?\d\d?\1\s?\d/, /^(\p{L}+,? )?(\d\d?\.?[ -]\p{L}{3,}\.?|\p{L}{3,}\.? \d\d?,?)[ -]\d\d/u,
     /^[1-9]\d{4,}([.,]\d+)?$/]
@@ -40,7 +42,7 @@ const CHANNELS = /^((email|sms|whatsapp|push|web|mobile|directmail)(marketing)?)
 function parseAnswer(text: string): boolean | undefined {
     if (/^[01]([.,]0+)?$/.test(text)) return text.startsWith("1")
     const key = keyOf(text)
-    if (NO.has(key)) return false
+    if (NO.has(key) || EMPTY_LIST.test(text)) return false
     if (YES.has(key) || DATES.some(form => form.test(text))) return true
     return CHANNELS.test(key) ? key.includes("email") : undefined
 }
@@ -69,7 +71,7 @@ function readSuppressions(text: string, heading: string): Status {
 const KINDS: { headings: RegExp[], read: (text: string, heading: string) => Status, ifEmpty: Status }[] = [{
     headings: [
         /^(email|newsletter|member(ship)?|contact|list|global)?(subscriber|subscription|permission)?(marketing)?(status|consent)$/,
-        /^(email)?marketing(consent)?(state|status)$/,
+        /^(customer|subscriptions)?(email)?marketing(consent)?(state|status|consent)$/,
         /^(accepts(email)?marketing|(is|email|newsletter)?subscribed(to(emails|newsletter))?|(is)?active|newsletter)$/,
         /^(email|newsletter|marketing)?opt(ed)?in$/,
         /^(aktiv|angemeldet|abonniert|statut|abonne|suscrito|(订阅)?状态)$/,
@@ -77,13 +79,16 @@ const KINDS: { headings: RegExp[], read: (text: string, heading: string) => Stat
     read: readSubscription, ifEmpty: "empty",
 }, {
     headings: [
-        /^(is|has|email|date)?(unsub(scribed?|scription)?|opt(ed)?out)((from|of)(all)?emails?)?(at|on|date|time)?$/,
-        /^(is|email)?(bl[ao]cklist(ed)?|suppressed|bounced|cleaned|deleted|inactive)(at|on|date|time)?$/,
+        /^(is|has|(hs)?email|date|global)?(unsub(scribed?|scription)?|opt(ed)?out)((from|of)(all)?emails?)?(at|on|date|time)?$/,
+        /^optedoutofemailmarketing(information|emails)$/,
+        /^(is|email)?(bl[ao]cklist(ed)?|suppressed|(hard)?bounced|cleaned|deleted|inactive)(at|on|date|time)?$/,
         /^(cleantime|emaildisabled|donot(email|contact)|abgemeldet(am)?|abmeldedatum|desabonne|desinscrit|fechadebaja|已退订)$/,
     ],
     read: readOptOut, ifEmpty: "not opted out",
 }, {
-    headings: [/^emailsuppressions?$/], read: readSuppressions, ifEmpty: "not opted out",
+    headings: [/^emailsuppression(s|reason)?$/], read: readSuppressions, ifEmpty: "not opted out",
+}, {
+    headings: [/^(hs)?emailhardbouncereason$/], read: () => "not subscribed", ifEmpty: "not opted out",
 }]
 
 /** The source of a pattern that matches the key of any such heading. */
