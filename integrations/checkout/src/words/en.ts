@@ -120,7 +120,7 @@ export const en = {
         },
         won: {
             subject: (sale: string): string => `You won the draw: ${sale}`,
-            text: "Congratulations, your entry was drawn.",
+            text: "Congratulations, your entry was drawn, so you can now buy.",
             unpaid: "If you do not pay in time, your reservation ends and you owe nothing.",
         },
         movedUp: {

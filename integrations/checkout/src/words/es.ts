@@ -118,11 +118,11 @@ export const es: Words = {
         },
         won: {
             subject: sale => `Ha ganado el sorteo: ${sale}`,
-            text: "Enhorabuena, su participación ha resultado elegida.",
+            text: "Enhorabuena, su participación ha resultado elegida y ya puede comprar.",
             unpaid: "Si no paga a tiempo, su reserva caduca y no debe nada.",
         },
         movedUp: {
-            subject: sale => `Ha obtenido una plaza en el sorteo: ${sale}`,
+            subject: sale => `Ha ganado el sorteo como suplente: ${sale}`,
             text: "Buenas noticias: vuelve a haber unidades, y su participación es la siguiente en el orden del sorteo.",
         },
         notDrawn: {

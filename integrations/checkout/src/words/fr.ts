@@ -112,14 +112,14 @@ export const fr: Words = {
             money: "Si vous avez payé, nous vous rembourserons. Vous n’avez rien à faire.",
         },
         entered: {
-            subject: sale => `Vous participez au tirage\u00a0: ${sale}`,
+            subject: sale => `Vous participez au tirage au sort\u00a0: ${sale}`,
             text: "Nous avons bien reçu votre participation\u00a0:",
-            result: time => `Nous vous enverrons le résultat après le ${time}. Participer est gratuit et sans engagement.`,
+            result: time => `Nous vous enverrons le résultat après le ${time}. Participer est gratuit et sans obligation d’achat.`,
             link: "Vous pouvez consulter votre participation actuelle ou la retirer ici\u00a0:",
         },
         won: {
-            subject: sale => `Vous avez gagné au tirage\u00a0: ${sale}`,
-            text: "Félicitations, votre participation a été tirée au sort.",
+            subject: sale => `Vous avez gagné au tirage au sort\u00a0: ${sale}`,
+            text: "Félicitations, votre participation a été tirée au sort. Vous pouvez finaliser votre achat.",
             unpaid: "Si vous ne payez pas à temps, votre réservation prend fin et vous ne devez rien.",
         },
         movedUp: {

@@ -116,12 +116,12 @@ export const zh: Words = {
         },
         won: {
             subject: sale => `您已中签：${sale}`,
-            text: "恭喜您在本次抽签中中签。",
+            text: "恭喜您中签，已获得购买资格。",
             unpaid: "如未按时付款，预留将失效，您无需支付任何费用。",
         },
         movedUp: {
             subject: sale => `您已递补中签：${sale}`,
-            text: "好消息：现有名额空出，您已按抽签顺序递补中签。",
+            text: "好消息：有名额空出，您已按抽签顺序递补中签。",
         },
         notDrawn: {
             subject: sale => `您未中签：${sale}`,
