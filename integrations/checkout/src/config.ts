@@ -145,6 +145,7 @@ function schemaIn(folder: string) {
             from: z.string().refine(text => normalizeAddress(/<(.*)>$/.exec(text)?.[1] ?? text),
                 "must be a mail address, or a name and an <address>"),
             staff: address,
+            confirmations_per_day: z.int().nonnegative().default(100),
         }),
         sign_in: z.strictObject({
             members_file: file.optional(),

@@ -37,3 +37,20 @@ export async function findNewEntries({ holdfast, jobs }: Service, { key, db }: J
     jobs.wake("confirmation")
     return new Date(Date.now() + Math.min(PAUSE_MIN_MS + (sale.waiting ?? 0) * PAUSE_PER_ENTRY_MS, PAUSE_MAX_MS))
 }
+
+/**
+ * Counts a confirmation against `mail.confirmations_per_day`, or returns false and drops all that are queued. A provider reports
+ * its daily quota only when that is used up, and then refuses sign-in mails too.
+ */
+export async function claimConfirmation({ config, log }: Service, { key, db }: Job): Promise<boolean> {
+    const claimed = await db.query(`
+        UPDATE checkout.jobs SET data = data || jsonb_build_object('claimed_at', now())
+        WHERE queue = 'confirmation' AND key = $1 AND $2 > (
+            SELECT count(*) FROM checkout.jobs
+            WHERE queue = 'confirmation' AND key <> $1 AND (data->>'claimed_at')::timestamptz > now() - interval '24 hours')`,
+    [key, config.mail.confirmations_per_day])
+    if (claimed.rowCount) return true
+    const dropped = await db.query("UPDATE checkout.jobs SET due_at = NULL WHERE queue = 'confirmation' AND due_at <= now()")
+    log.info({ entries: dropped.rowCount }, "mail.confirmations_per_day is reached, so these entries are not confirmed")
+    return false
+}

@@ -13,6 +13,7 @@ import { ISOLATED, PutBack, Urgent, type Job } from "../jobs.js"
 import { creditMailWait, MAIL_SLACK_MS } from "../payments/deadline.js"
 import { PLACES, type Service } from "../service.js"
 import { compose } from "./compose.js"
+import { claimConfirmation } from "./entries.js"
 import { parseSender, sourceOf } from "./mime.js"
 import type { Mail } from "./queue.js"
 import { classifyRefusal, mayConcernRecipient } from "./refusals.js"
@@ -135,6 +136,7 @@ export class Mailer {
             throw new PutBack(CONFIRMATION_GAP_MS)
         }
         this.nextConfirmationAt = performance.now() + CONFIRMATION_GAP_MS
+        if (!await claimConfirmation(this.service, job)) return undefined
         try {
             await this.transmit(draft.options)
         } catch (error) {

@@ -155,10 +155,26 @@ test("confirmations", async t => {
         assert.deepEqual([sent(), service.mailPace.secondsPerMail], [1, 0])
     })
 
+    await t.test("use only their share of the provider's daily quota", async () => {
+        await db.query("DELETE FROM checkout.jobs WHERE queue = 'confirmation' AND due_at IS NULL")
+        await db.query(`
+            INSERT INTO checkout.jobs (queue, key, data, due_at)
+            SELECT queue, 'other', data, NULL FROM checkout.jobs WHERE queue = 'confirmation'`)
+        for (const [limit, olderBy, total] of [[0, "0", 1], [1, "23 hours", 1], [2, "0", 2], [1, "1 hour", 3]] as const) {
+            await db.query(`UPDATE checkout.jobs SET data = jsonb_build_object('claimed_at',
+                (data->>'claimed_at')::timestamptz - $1::interval) WHERE key = 'other'`, [olderBy])
+            service.config.mail.confirmations_per_day = limit
+            skippedMs += 60_000
+            await confirm()
+            assert.deepEqual([sent(), (await queued()).length > 0], [total, total > 1])
+            await db.query("UPDATE checkout.jobs SET due_at = now() WHERE queue = 'confirmation' AND key <> 'other'")
+        }
+    })
+
     await t.test("are dropped once entries have closed", async () => {
         skippedMs += 60_000
         await shop.endEntries(sale)
         await confirm()
-        assert.deepEqual([sent(), await queued(), await findNewEntries(service, jobOf(sale))], [1, [], undefined])
+        assert.deepEqual([sent(), await queued(), await findNewEntries(service, jobOf(sale))], [3, [], undefined])
     })
 })
