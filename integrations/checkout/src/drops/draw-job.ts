@@ -11,14 +11,30 @@ import { drawDueAt, drawOverdueAt, findDraw, isPastDrawTime, type Draw } from ".
 import { canBeEdited, findDrop, type Drop } from "./drops.js"
 
 const SCAN_MS = 15 * 60_000
+/** The beacon is first asked this long before the entries end. */
+const CLOCK_CHECK_MS = 10_000
 
-/** This keeps the service from choosing winners a second time after holdfast was restored. */
-async function recordDrawn(db: Queryable, { id, draw_source }: Drop): Promise<undefined> {
-    await db.query("UPDATE checkout.automatic_draws SET drawn_source = $2 WHERE sale_id = $1", [id, draw_source])
+/**
+ * This keeps the service from choosing winners a second time after holdfast was restored, perhaps with an earlier announcement.
+ * A draw without entries chose nobody, and the owner can give it a new time.
+ */
+async function recordDrawn(db: Queryable, { id }: Drop, { entries }: Draw): Promise<undefined> {
+    if (entries > 0) await db.query("UPDATE checkout.automatic_draws SET was_drawn = true WHERE sale_id = $1", [id])
 }
 
-async function drawNow(service: Service, db: Queryable, drop: Drop, { state }: Draw): Promise<Date | undefined> {
-    if (state !== "sealed") throw new NotYet("holdfast has not sealed the entries yet.")
+/**
+ * Returns whether the value is public although entries are open, which lets a buyer enter again until their rank is good.
+ * This host's clock may be as slow as holdfast's, so only the beacon can tell.
+ */
+async function isValueEarly(service: Service, { id, draw_source }: Drop): Promise<boolean> {
+    const value = await service.beacon.fetch(beaconOf(draw_source)!.round).catch(() => undefined)
+    if (!value) return false
+    const { state } = await service.holdfast.call("getDraw", { path: { sale: id }, query: { consistency: "strong" } })
+    return state === "open"
+}
+
+async function drawNow(service: Service, db: Queryable, drop: Drop, draw: Draw): Promise<Date | undefined> {
+    if (draw.state !== "sealed") throw new NotYet("holdfast has not sealed the entries yet.")
     const value = await service.beacon.fetch(beaconOf(drop.draw_source)!.round).catch((cause: unknown) => {
         throw new Urgent(`${ISOLATED} No relay of drand has a valid value`, { cause })
     })
@@ -29,7 +45,7 @@ async function drawNow(service: Service, db: Queryable, drop: Drop, { state }: D
         throw new Urgent("holdfast has not confirmed the draw", { cause })
     })
     service.log.info({ sale: drop.id, value }, "made the draw")
-    return recordDrawn(db, drop)
+    return recordDrawn(db, drop, draw)
 }
 
 export async function makeDraw(service: Service, { key, db }: Job): Promise<Date | undefined> {
@@ -38,7 +54,15 @@ export async function makeDraw(service: Service, { key, db }: Job): Promise<Date
     })
     const draw = drop && await findDraw(service, drop)
     if (!drop || !draw) return undefined
-    if (draw.value) return recordDrawn(db, drop)
+    if (draw.value) return recordDrawn(db, drop, draw)
+    if (draw.state === "open" && draw.isPending && !draw.obstacle) {
+        const checkAt = Date.parse(drop.draws_at ?? "") - CLOCK_CHECK_MS
+        if (checkAt > Date.now()) return new Date(checkAt)
+        if (await isValueEarly(service, drop)) {
+            await db.query("UPDATE checkout.automatic_draws SET early_source = $2 WHERE sale_id = $1", [key, drop.draw_source])
+            return new Date()
+        }
+    }
     // A draft keeps its job too, because it may be in the middle of being published.
     if (drop.phase !== "closed" && drawDueAt(drop).getTime() > Date.now()) return drawDueAt(drop)
     if (!draw.isPending || !canBeEdited(drop)) return undefined

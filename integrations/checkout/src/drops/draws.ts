@@ -19,7 +19,10 @@ export const OBSTACLES = {
     predictable: "The announced random value appears before the entries end, so the draw would not be fair. Change the end of "
         + "entries under \"Edit the drop\", which announces a new value. If that time has passed, call the drop off.",
     lost: "This draw was already made, but holdfast has lost it, for example in a restore from a backup. Winners may have paid. "
-        + "Have your administrator check their orders before you make the draw again.",
+        + "Have your administrator check their orders, and the value that was used, before you make the draw again.",
+    early: "The random value was public while entries were still open, because holdfast's clock was slow or it was restored from "
+        + "a backup. People who entered last may have known the value. Ask your administrator, and then make the draw by hand or "
+        + "call the drop off.",
     manual: "This draw is not automatic. Make it on the drop's page once its random value is public, and before the drop closes.",
     paused: "The drop is paused, so its draw waits. Resume the drop before it closes.",
 }
@@ -58,10 +61,11 @@ export function isPredictable({ draws_at = "", draw_source }: Sale): boolean {
 async function obstacleOf(db: Queryable, sale: Sale): Promise<Obstacle | undefined> {
     if (sale.phase === "closed") return "closed"
     if (isPredictable(sale)) return "predictable"
-    const { rows: [automatic] } = await db.query<{ drawn_source: string | null }>(
-        "SELECT drawn_source FROM checkout.automatic_draws WHERE sale_id = $1", [sale.id])
+    const { rows: [automatic] } = await db.query<{ was_drawn: boolean, early_source: string | null }>(
+        "SELECT was_drawn, early_source FROM checkout.automatic_draws WHERE sale_id = $1", [sale.id])
     if (!automatic || !beaconOf(sale.draw_source)) return "manual"
-    if (automatic.drawn_source === sale.draw_source) return "lost"
+    if (automatic.was_drawn) return "lost"
+    if (automatic.early_source === sale.draw_source) return "early"
     return sale.phase === "paused" ? "paused" : undefined
 }
 

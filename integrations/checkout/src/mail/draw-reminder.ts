@@ -1,6 +1,6 @@
 /** The mail about a draw that is overdue. Each owner gets one for each cause, and again after the times have changed. */
 import type { Queryable } from "../database.js"
-import { DELAY_ADVICE, findDraw, OBSTACLES, type Obstacle } from "../drops/draws.js"
+import { DELAY_ADVICE, findDraw, isPredictable, OBSTACLES, type Obstacle } from "../drops/draws.js"
 import { dropPath, findDrop, type Drop } from "../drops/drops.js"
 import { titleOf } from "../sales.js"
 import type { Service } from "../service.js"
@@ -22,7 +22,9 @@ export async function queueDrawReminder(service: Service, db: Queryable, drop: D
 }
 
 /** A shop without owners has no owner's page. */
-function commandLineAdvice({ id, phase, draw_source }: Drop): string {
+function commandLineAdvice(drop: Drop): string {
+    const { id, phase, draw_source } = drop
+    if (isPredictable(drop)) return `The announced value (${draw_source}) appears before the entries end, so it makes no fair draw.`
     const reopening = phase === "closed" ? "The sale has closed. Give it a later closing time within a day. " : ""
     return `${reopening}Once the announced value (${draw_source}) is public, run: holdfastctl sale draw ${id} VALUE`
 }

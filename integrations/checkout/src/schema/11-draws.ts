@@ -2,5 +2,7 @@
 export default `
     CREATE TABLE checkout.automatic_draws (
         sale_id text PRIMARY KEY,
-        drawn_source text);
+        was_drawn boolean NOT NULL DEFAULT false,
+        -- The announced source whose value was seen while entries were open.
+        early_source text);
 `

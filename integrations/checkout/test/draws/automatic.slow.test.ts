@@ -59,7 +59,7 @@ test("the job follows the edited times, and draws with the announced round", asy
     const winner = await enter(sale)
     await assertNotDrawn(sale)
     const [job] = await shop.query("SELECT due_at FROM checkout.jobs WHERE queue = 'make-draw' AND key = $1", sale)
-    assert.ok(Math.abs(Number(job!.due_at) - Number(beaconOf((await drawOf(sale)).source)!.appearsAt)) < 60_000)
+    assert.ok(Math.abs(Number(job!.due_at) - Date.parse((await drawOf(sale)).draws_at)) < 60_000)
     assert.match(await pageOf(sale), /made automatically on 1 Jun 2099, 18:01/)
     await endEntries(sale, DUE)
     await assertDrawn(sale)
@@ -160,6 +160,7 @@ test("a rehearsal draws itself, but not a second time after holdfast has lost th
     const { text } = await press(idOf(await fill(NEW_DROP, { ...DROP, ...RAFFLE })), "rehearse")
     assert.match(text, /made automatically/)
     const sale = /rehearsal-\w+/.exec(text)![0], path = { sale }
+    await enter(sale)
     await endEntries(sale, OVERDUE)
     await assertDrawn(sale)
     await shop.idle()
