@@ -8,7 +8,7 @@ import { type Beginning, OneOrderDrop, UNITS } from "./drill/one-order-drop.js"
 import { seeded } from "./drill/random.js"
 import { Shop, Signal, until } from "./support/index.js"
 import { GatewayProxy } from "./support/proxy.js"
-import { alertsOf, restorePayment, runPaymentJob } from "./support/purchases.js"
+import { alertsOf, restorePayment, rewindPayment } from "./support/purchases.js"
 import { assertAddsUp, ROLES, StaffMember, TEAM } from "./support/staff.js"
 
 // For a longer search, set REFUND_SEED and REFUND_STORIES.
@@ -44,6 +44,8 @@ const callOffShipped: Step = drop => drop.callOff({ includesShipped: true })
 const dispute: Step = ({ payment }) => payment.dispute(2000)
 const win: Step = ({ payment }) => payment.closeDispute(payment.disputes.at(-1)!, "won")
 const cancel: Step = ({ payment }) => payment.cancelRefund(payment.refunds.at(-1)!)
+const rewind: Step = ({ purchase }) => rewindPayment(shop, db, purchase)
+const restore: Step = ({ purchase }) => restorePayment(shop, db, purchase)
 
 async function play(...steps: Step[]): Promise<OneOrderDrop> {
     const drop = await OneOrderDrop.start(shop, team)
@@ -80,6 +82,18 @@ describe("a call-off", { concurrency: true }, () => {
     test("that found the order refunded does not pay what support waives afterwards", async () => {
         const drop = await play(dispute, returnAll, callOff, waive, win, callOff)
         assert.deepEqual(await moneyOf(drop), { listed: 2000, kept: 12_000 })
+    })
+
+    test("that is repeated after a restore pays nothing that was waived after the first", async () => {
+        assert.deepEqual(await moneyOf(await play(returnAll, callOff, cancel, waive, restore, callOff)), { listed: 0, kept: 12_000 })
+    })
+
+    test("finds such a waiver even if the payment has not been read since the restore", async () => {
+        assert.deepEqual(await moneyOf(await play(callOff, cancel, waive, rewind, callOff)), { listed: 0, kept: 12_000 })
+    })
+
+    test("after a restore refunds what was waived before any call-off", async () => {
+        assert.deepEqual(await moneyOf(await play(returnAll, cancel, waive, restore, callOff)), { listed: 0, kept: 0 })
     })
 
     test("lets support repeat the cancelled refund of an exchanged order", async () => {
@@ -127,9 +141,7 @@ describe(`random sequences with the seed ${SEED}`, { concurrency: 24 }, () => {
         if (await drop.listed() > 0) await drop.act("settle")
         const settled = { listed: 0, kept: drop.payment.balance }
         assert.deepEqual(await moneyOf(drop), settled, `${story.log}; settle`)
-        // If the call-off has recorded no refund, only the service's database knows that a waiver came after it.
-        if (story.waived > 0 && !story.wasEnded) await runPaymentJob(db, drop.purchase)
-        else await restorePayment(shop, db, drop.purchase)
+        await restorePayment(shop, db, drop.purchase)
         assert.deepEqual(await moneyOf(drop), settled, `${story.log}; settle; restore`)
         assert.doesNotMatch(alertsOf(shop, drop.purchase).join(), /more than is recorded/, story.log)
     })

@@ -4,10 +4,12 @@
  */
 import { HoldfastError } from "@holdfast/client"
 import { prepared, serialized, type Queryable } from "../database.js"
+import { unlessMissing } from "../errors.js"
 import type { Job } from "../jobs.js"
 import { queueMail } from "../mail/queue.js"
 import { Ledger } from "../payments/ledger.js"
-import { findSessions, updateSession } from "../payments/sessions.js"
+import { CALL_OFF_WAIVER } from "../payments/refund-states.js"
+import { findSessions, isLeftFromTestMode, updateSession, type SessionRow } from "../payments/sessions.js"
 import type { Service } from "../service.js"
 import { listRecords, shippedSkus, unitsOf, type Order } from "../staff/orders.js"
 import { awaitsDraw } from "./drops.js"
@@ -94,6 +96,9 @@ async function undoPurchase(service: Service, db: Queryable, callOff: CallOff, n
     if (session) {
         const ledger = await Ledger.read(db, session.id)
         if (ledger.isLeftToSupportAfter(session.call_off_entry)) return
+        if (order?.status === "paid" && await lacksWaiver(service, session, ledger)) {
+            return service.jobs.request(db, "payment", session.id)
+        }
         // There is nothing to refund now, but the money can come back.
         if (order?.status === "refunded" && !session.call_off_entry && ledger.rows.length > 0) {
             await updateSession(db, session, { call_off_entry: ledger.rows.at(-1)!.id })
@@ -104,6 +109,15 @@ async function undoPurchase(service: Service, db: Queryable, callOff: CallOff, n
     if (shipped.length > 0) await restockUnshipped(service, order, shipped)
     await service.holdfast.call("refundOrder",
         { path: { order: order.order_id }, body: { restock: shipped.length === 0, reason: CALL_OFF_REASON } })
+}
+
+/** Whether a restore has lost a waiver that followed an earlier call-off. Stripe is asked only about orders with refunds. */
+async function lacksWaiver(service: Service, { id, order_id, payment_intent }: SessionRow, ledger: Ledger): Promise<boolean> {
+    if (!payment_intent || isLeftFromTestMode(service, id)) return false
+    const payments = await unlessMissing(service.holdfast.call("getOrderPayments", { path: { order: order_id } }))
+    if (!payments?.refunds.length) return false
+    const waiver = (await service.stripe.paymentIntents.retrieve(payment_intent)).metadata[CALL_OFF_WAIVER]
+    return waiver !== undefined && !ledger.has(waiver)
 }
 
 /** After an exchange, a shipped order can have a size that is still in the warehouse. */

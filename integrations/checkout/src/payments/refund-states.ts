@@ -4,6 +4,8 @@ import { fromStripe } from "./currency.js"
 import type { Entry } from "./ledger.js"
 
 const SETTLEMENT = "holdfast_settled_"
+/** This key of a PaymentIntent's metadata names the first waiver that came after a call-off. */
+export const CALL_OFF_WAIVER = "holdfast_call_off_waiver"
 
 export interface Refund {
     id: string

@@ -22,7 +22,7 @@ import {
     compareDebts, confirmedDebt, emptiesCharge, holdsAtStripe, keptAfterDispute, planOverlap, planRefund, planReports,
     planStaleReport, type Alert, type Money, type Plan, type Report, type Standing,
 } from "./refund-plan.js"
-import { parseDispute, parseRefund, sum } from "./refund-states.js"
+import { CALL_OFF_WAIVER, parseDispute, parseRefund, sum } from "./refund-states.js"
 import { nextReportTime, updateSession, type SessionRow } from "./sessions.js"
 
 /** The reason of a refund that the shop pays without Stripe. */
@@ -168,6 +168,7 @@ export class Refunds {
             .map(({ amount, refunded_at }) => ({ amount: -amount, time: Date.parse(refunded_at) }))
         if (this.money.refused) notices.push({ amount: this.money.paid, time: 0 })
         this.ledger.match([...entries, ...this.settlements], this.money.refunds, confirmedDebt(this.money, refunds), notices)
+        await this.recoverCallOffEntry()
         await this.alert(planOverlap(this.money, this.ledger))
         await this.agreeWithHoldfast(order.refunded_amount, String(refunds.length))
         await this.completeCallOff(order)
@@ -189,6 +190,15 @@ export class Refunds {
         this.money.manual += added
         await updateSession(this.db, this.row, { manual_refunds: String(counted + added), manual_entries: present })
         return added
+    }
+
+    /** If a call-off has recorded no refund, a restored database learns only from Stripe which waivers came after it. */
+    private async recoverCallOffEntry(): Promise<void> {
+        const isWaiver = ({ id }: { id: string }) => id === this.payment.intent?.metadata[CALL_OFF_WAIVER]
+        const previous = this.ledger.rows[this.ledger.rows.findIndex(isWaiver) - 1]
+        if (previous && !this.ledger.rowsAfter(this.row.call_off_entry).some(isWaiver)) {
+            await updateSession(this.db, this.row, { call_off_entry: previous.id })
+        }
     }
 
     /**

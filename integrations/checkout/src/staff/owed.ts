@@ -4,7 +4,7 @@ import { serialized, type Queryable } from "../database.js"
 import type { Debt } from "../payments/debts.js"
 import { debtsEqualTo, Ledger } from "../payments/ledger.js"
 import { OBSTACLES } from "../payments/refund-advice.js"
-import { settlementMetadata } from "../payments/refund-states.js"
+import { CALL_OFF_WAIVER, settlementMetadata } from "../payments/refund-states.js"
 import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { recordAction } from "./history.js"
@@ -20,6 +20,7 @@ export interface OwedPayment extends Debt {
     sale_id: string
     payment_intent: string
     accepted: boolean
+    call_off_entry: string | null
     /** Of all its refunds. Unlike `owed`, it can exceed what is left of the payment. */
     debts: number
     version: string
@@ -29,7 +30,7 @@ export interface OwedPayment extends Debt {
 export async function findOwed(service: Service, { order, page = 0 }: { order?: string, page?: number },
                                db: Queryable = service.db): Promise<OwedPayment[]> {
     const { rows } = await db.query<OwedPayment>(`
-        SELECT id, order_id, sale_id, payment_intent, state = 'paid' AS accepted, owed::float8, delayed::float8, obstacle,
+        SELECT id, order_id, sale_id, payment_intent, state = 'paid' AS accepted, owed::float8, delayed::float8, obstacle, call_off_entry,
                (SELECT coalesce(sum(owed), 0)::float8 FROM checkout.refunds WHERE session_id = s.id) AS debts,
                left(md5(concat(id, owed, ARRAY(SELECT id FROM checkout.refunds WHERE session_id = s.id ORDER BY id))), 20)
                    AS version
@@ -72,6 +73,10 @@ export async function settleDebt({ service, staff, field }: Visit, { paid_with, 
             throw new Refusal("The debt has changed or was already settled. Check the order again.", 409)
         }
         const metadata = settlementMetadata(payment.version, how, how === "waived" ? payment.debts : payment.owed, payment.owed)
+        if (how === "waived" && payment.call_off_entry) {
+            const since = (await Ledger.read(db, payment.id)).rowsAfter(payment.call_off_entry)
+            metadata[CALL_OFF_WAIVER] = since.find(row => row.state === "waived")?.id ?? Object.keys(metadata)[0]!
+        }
         await service.stripe.paymentIntents.update(payment.payment_intent, { metadata }).catch((error: unknown) => {
             if (!(error instanceof Stripe.errors.StripeError)) throw error
             throw new Refusal("Stripe has not confirmed the note on the payment. Submit the form again.", 503)

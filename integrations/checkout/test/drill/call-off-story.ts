@@ -15,9 +15,9 @@ const SIZES = Object.keys(PRICES) as Size[]
 
 export class CallOffStory extends Story {
     /** Since a call-off has covered the order. */
-    waived = 0
+    private waived = 0
     /** A call-off has found the order paid or awaiting payment, so it had to end it. */
-    wasEnded = false
+    private wasEnded = false
     /** The order that had the units then. If its refund is undone, support can still exchange what was shipped. */
     private endedOrder: string | undefined
     private isCalledOff = false

@@ -118,7 +118,7 @@ export async function runPaymentJob(db: pg.Pool, { checkout }: Purchase): Promis
 }
 
 /** Leaves the payment as a dump has it that was taken before its first refund. */
-export async function restorePayment(shop: Shop, db: pg.Pool, purchase: Purchase): Promise<void> {
+export async function rewindPayment(shop: Shop, db: pg.Pool, purchase: Purchase): Promise<void> {
     await shop.idle()
     await db.query(`
         WITH forgotten AS (DELETE FROM checkout.refunds WHERE session_id = $1)
@@ -126,6 +126,11 @@ export async function restorePayment(shop: Shop, db: pg.Pool, purchase: Purchase
         SET reported = NULL, as_of = NULL, manual_refunds = 0, manual_entries = NULL, owed = 0, obstacle = NULL,
             call_off_entry = NULL
         WHERE id = $1`, [purchase.checkout.id])
+}
+
+/** Rewinds the payment, and lets the service read it again. */
+export async function restorePayment(shop: Shop, db: pg.Pool, purchase: Purchase): Promise<void> {
+    await rewindPayment(shop, db, purchase)
     await runPaymentJob(db, purchase)
     await shop.idle()
 }
