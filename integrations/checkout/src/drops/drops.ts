@@ -113,6 +113,11 @@ export function stockOf({ available = 0, reserved = 0, sold = 0 }: Offer): numbe
     return available + reserved + sold
 }
 
+/** Of a shared SKU, only the unsold units count, because another drop may have sold the rest. */
+export function unitsFor(drop: Sale, offer: Offer): number {
+    return stockOf(offer) - (isOwnOffer(drop, offer) ? 0 : offer.sold ?? 0)
+}
+
 export function statusOf(sale: Schemas["Sale"], isCalledOff: boolean): string {
     if (isCalledOff && !sale.rehearsal) return "called off"
     if (sale.draft) return sale.phase === "closed" ? "not published" : "draft"

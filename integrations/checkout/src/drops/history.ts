@@ -20,3 +20,9 @@ export async function changesOf(db: Queryable, sale: string): Promise<Change[]> 
     const query = "SELECT * FROM checkout.actions WHERE sale_id = $1 ORDER BY done_at DESC LIMIT $2"
     return (await db.query<Change>(query, [sale, SHOWN_MAX])).rows
 }
+
+/** The attempts to create or edit a drop, newest first. */
+export async function savesOf(db: Queryable, sale: string): Promise<Change[]> {
+    const query = "SELECT * FROM checkout.actions WHERE sale_id = $1 AND description ~ '^(Created|Edited) ' ORDER BY done_at DESC"
+    return (await db.query<Change>(query, [sale])).rows
+}

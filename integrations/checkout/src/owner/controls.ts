@@ -4,7 +4,7 @@ import { scheduleDraw } from "../drops/draws.js"
 import {
     awaitsDraw, awaitsWinners, dropPath, isEditable, isOwnOffer, requireDrop, sizeOf, versionOf, type Drop,
 } from "../drops/drops.js"
-import { changesOf, findChange } from "../drops/history.js"
+import { findChange, savesOf } from "../drops/history.js"
 import { titleOf } from "../sales.js"
 import type { Service } from "../service.js"
 import { requireFreshSignIn } from "../staff/access.js"
@@ -220,13 +220,15 @@ export async function useControl(visit: Visit, id: string, form: Form): Promise<
 }
 
 async function assertPublishable({ db }: Service, drop: Drop): Promise<void> {
-    const lastSave = (await changesOf(db, drop.id)).find(change => /^(Created|Edited) /.test(change.description))
-    if (lastSave?.confirmed === false) {
-        const isOfLeftovers = lastSave.description.startsWith("Created") && !drop.offers.some(offer => isOwnOffer(drop, offer))
-        const cure = isOfLeftovers ? 'Repeat "Sell the leftovers" on the original drop.' : "Edit the drop, check it, and save it again."
+    const saves = await savesOf(db, drop.id)
+    const sharesStock = drop.offers.some(offer => !isOwnOffer(drop, offer))
+    if (saves[0]?.confirmed === false) {
+        const isHalfMoved = sharesStock && saves[0].description.startsWith("Created") && saves.every(save => !save.confirmed)
+        const cure = isHalfMoved ? 'Repeat "Sell the leftovers" on the original drop.' : "Edit the drop, check it, and save it again."
         throw new Refusal(`Saving was interrupted. ${cure}`, 409)
     }
     if (drop.draws_at && Date.parse(drop.draws_at) <= Date.now() && !drop.waiting) {
-        throw new Refusal("The end of entries has passed, so nobody could enter. Copy the draft, and choose new times.", 409)
+        const step = sharesStock ? 'use "Sell the leftovers" on its page' : "copy it"
+        throw new Refusal(`The end of entries has passed, so nobody could enter. Discard the draft, ${step}, and choose new times.`, 409)
     }
 }

@@ -130,7 +130,8 @@ export function readDefinition(form: Form, id: string, drop: Drop | undefined): 
     form.limit("description", DESCRIPTION_BYTES_MAX)
     form.limit("picture_text", TITLE_BYTES_MAX)
     const decimals = drop && !sale.currency ? drop.currency_decimals ?? 2 : decimalsOf(currency)
-    const sizes = readSizes(form, id, drop, currency, decimals)
+    // Prices cannot be read without their currency.
+    const sizes = form.mistakes.has("currency") ? [] : readSizes(form, id, drop, currency, decimals)
     form.assertValid()
     return { sale, sizes, page: Object.fromEntries(PAGE_FIELDS.filter(isChanged).map(name => [name, form.lines(name)])) }
 }

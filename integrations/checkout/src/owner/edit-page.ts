@@ -16,7 +16,7 @@ import { html, type Html } from "../web/html.js"
 import { makeChange, submit } from "./changes.js"
 import { ALLOCATIONS, decimalsOf, inherit, readDefinition, valuesOf, type Definition } from "./definition.js"
 import { Form } from "./form.js"
-import { findLeftovers } from "./leftovers.js"
+import { findLeftovers, hasLeftovers } from "./leftovers.js"
 import { pictureField, receivePicture } from "./picture-field.js"
 import { copyQuestions, priceQuestions } from "./questions.js"
 import { saveDrop } from "./save.js"
@@ -51,21 +51,32 @@ ${input("closes_at", "", time)}${input("pay_minutes", "After that, the unit goes
 <div class="for-turns">${input("turn_minutes", TURN_HINT, number)}</div>`)}`
 }
 
+async function copyAdvice(visit: Visit, id: string): Promise<Html | undefined> {
+    const original = await findDrop(visit.service, id)
+    if (!original || !hasLeftovers(original)) return undefined
+    const leftovers = await findLeftovers(visit.service, id)
+    if (leftovers) {
+        return html`<p>A copy has its own stock. The units that the original has not sold belong to
+${link(visit, dropPath(leftovers.id), "the drop of the leftovers")}.</p>`
+    }
+    return html`<p>A copy has its own stock. To offer units that the original has not sold, use "Sell the leftovers" on
+${link(visit, dropPath(id), "the original's page")} instead.</p>`
+}
+
 /** Points to the right place if the owner may have meant something else by "New drop". */
-function advice(visit: Visit, form: Form, drop: Drop | undefined): Html | undefined {
+async function advice(visit: Visit, form: Form, drop: Drop | undefined): Promise<Html | undefined> {
     if (drop && (!form.get("seen") || visit.field("form"))) {
         return warning(html`You have already saved this form as ${link(visit, dropPath(drop.id), titleOf(drop))}, so it now edits
 that drop. For another product, ${link(visit, "/staff/new-drop", "start a new drop")}.`)
     }
-    if (!form.get("copy")) return undefined
-    return html`<p>A copy has its own stock. To offer units that the original has not sold, use "Sell the leftovers" on
-${link(visit, dropPath(form.get("copy")), "the original's page")} instead.</p>`
+    // The form must appear with what was typed even if holdfast is unreachable.
+    return copyAdvice(visit, form.get("copy")).catch(() => undefined)
 }
 
-function sendForm(visit: Visit, form: Form, id: string, drop: Drop | undefined, refusal?: Refusal): void {
+async function sendForm(visit: Visit, form: Form, id: string, drop: Drop | undefined, refusal?: Refusal): Promise<void> {
     const button = !id || drop?.draft ? "Save and preview" : "Save"
     sendStaffPage(visit, id ? "Edit the drop" : "New drop", html`${refusal && html`<p role="alert">${refusal.message}</p>`}
-${advice(visit, form, drop)}
+${await advice(visit, form, drop)}
 ${postForm(visit, id ? `${dropPath(id)}/edit` : "/staff/new-drop", fields(visit, form, drop), button)}
 <p><a href="${visit.service.config.url}${id ? dropPath(id) : "/staff/drops"}">Leave without saving</a></p>`, refusal?.status)
 }
@@ -88,7 +99,7 @@ export async function showNewDrop(visit: Visit): Promise<void> {
     // The original's stock includes the units that it, or an earlier drop with its SKUs, has sold.
     const hasSold = original && (original.orders_placed || original.offers.some(offer => offer.sold))
     const emptyUnits = hasSold ? original.offers.map((_, row) => [`units${row}`, ""] as const) : []
-    sendForm(visit, new Form({
+    await sendForm(visit, new Form({
         currency, allocation: "first_come", limit: "1", pay_minutes: "15",
         ...original && { ...valuesOf(original), copy: original.id, opens_at: "", draws_at: "", closes_at: "" },
         ...Object.fromEntries(emptyUnits), ...nonce && { nonce },
@@ -100,7 +111,7 @@ export async function showEditDrop(visit: Visit, id: string): Promise<void> {
     const drop = await requireDrop(visit.service, id)
     const hasNoTurns = drop.allocation === "first_come" && !drop.line_payment_timeout_ms
     const form = new Form({ ...valuesOf(drop), seen: versionOf(drop), ...hasNoTurns && { turn_minutes: "" } })
-    sendForm(visit, form, id, drop)
+    await sendForm(visit, form, id, drop)
 }
 
 /** What saving would change, for the record and for the warning about a stale form. */

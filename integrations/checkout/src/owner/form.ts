@@ -125,5 +125,5 @@ ${checked && html`checked`}><span>${label} <small>${hint}</small></span></label>
 
 export function parseCount(text: string, min: number, max: number): number {
     if (/^[+-]?\d+$/.test(text) && Number(text) >= min && Number(text) <= max) return Number(text)
-    throw new Refusal(`Enter a whole number from ${min} to ${max}, without separators.`)
+    throw new Refusal(`Enter a whole number from ${min} to ${max}, without decimals or thousands separators.`)
 }

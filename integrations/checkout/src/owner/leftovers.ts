@@ -4,7 +4,7 @@
  */
 import { findDraw } from "../drops/draws.js"
 import { awaitsWinners, findDrop, hasUnsoldUnits, newDropId, sizeOf, type Drop } from "../drops/drops.js"
-import { changesOf } from "../drops/history.js"
+import { savesOf } from "../drops/history.js"
 import { copyMembers } from "../members/lists.js"
 import { isForMembers } from "../sales.js"
 import type { Service } from "../service.js"
@@ -20,17 +20,18 @@ export function leftoversId(original: string): string {
     return newDropId(`leftovers of ${original}`)
 }
 
-/** The drop that has taken over the unsold units. */
-export function findLeftovers(service: Service, original: string): Promise<Drop | undefined> {
-    return findDrop(service, leftoversId(original))
+/** The drop that has the unsold units now. Leftovers can have leftovers of their own. */
+export async function findLeftovers(service: Service, original: string): Promise<Drop | undefined> {
+    const next = await findDrop(service, leftoversId(original))
+    return next && (await findLeftovers(service, next.id) ?? next)
 }
 
 /** False while the step is incomplete and must be repeated. */
 export async function areLeftoversMoved(service: Service, original: string): Promise<boolean> {
-    const leftovers = await findLeftovers(service, original)
+    const leftovers = await findDrop(service, leftoversId(original))
     if (!leftovers) return false
     const isUnusedDraft = leftovers.draft && leftovers.phase !== "closed"
-    return !isUnusedDraft || (await changesOf(service.db, leftovers.id)).some(change => change.confirmed)
+    return !isUnusedDraft || (await savesOf(service.db, leftovers.id)).some(save => save.confirmed)
 }
 
 export function hasLeftovers(drop: Drop): boolean {
@@ -43,7 +44,8 @@ export function leftoversFields(drop: Drop): Html {
     return html`<p><b>Left now: ${left.join(", ") || "nothing"}.</b></p>
 <p>${drop.phase !== "closed" && "This drop closes now."} Its unsold units move to the draft of a first-come drop, which you can
 edit before you publish it. Unpaid orders can still be paid. If they expire, their units follow.</p>
-<p>If you have entered some of these units in a copy, or sold them elsewhere, take them out under "Add or remove units".</p>
+<p>If you have entered some of these units in a copy, or sold them elsewhere, take them out of the draft under
+"Add or remove units".</p>
 ${Boolean(drop.waiting) && html`<p class="warning">People still waiting: ${String(drop.waiting)}. They lose their places, and get
 no mail.</p>`}`
 }

@@ -6,7 +6,7 @@ import type { Holdfast, Schemas } from "@holdfast/client"
 import { storeArticleNumbers } from "../drops/article-numbers.js"
 import { drawSourceFor } from "../drops/beacon.js"
 import { scheduleDraw } from "../drops/draws.js"
-import { findDrop, isEditable, sizeOf, skuOf, stockOf, type Drop } from "../drops/drops.js"
+import { findDrop, isEditable, sizeOf, skuOf, unitsFor, type Drop } from "../drops/drops.js"
 import { unlessMissing } from "../errors.js"
 import type { Service } from "../service.js"
 import { digest } from "../staff/versions.js"
@@ -80,7 +80,7 @@ export async function startRehearsal(service: Service, id: string, drop: Drop): 
         },
         page: {},
         sizes: drop.offers.map(offer => ({
-            sku: skuOf(id, offer.sku), name: sizeOf(offer), price: offer.unit_price, units: stockOf(offer),
+            sku: skuOf(id, offer.sku), name: sizeOf(offer), price: offer.unit_price, units: unitsFor(drop, offer),
             articleNumber: drop.articleNumbers.get(offer.sku),
         })),
     }))

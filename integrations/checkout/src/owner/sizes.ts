@@ -1,5 +1,5 @@
 /** The sizes in a drop's form: one row of fields for each, and a box for rows from a spreadsheet. */
-import { isEditable, isOwnOffer, sizeOf, skuOf, stockOf, versionOf, type Drop, type Offer } from "../drops/drops.js"
+import { isEditable, isOwnOffer, sizeOf, skuOf, unitsFor, versionOf, type Drop, type Offer } from "../drops/drops.js"
 import { parseAmount } from "../staff/amounts.js"
 import { cleanText, Refusal } from "../staff/input.js"
 import { decimalOf } from "../staff/orders.js"
@@ -28,15 +28,9 @@ const EMPTY_ROWS = 3
 const ARTICLE_BYTES_MAX = 64
 const COLUMNS = ["size", "units", "price", "article"] as const
 
-/** A shared SKU shows only its unsold units, because another drop may have sold the rest. */
-function shownUnits(drop: Drop, offer: Offer): string {
-    const sold = isOwnOffer(drop, offer) ? 0 : offer.sold ?? 0
-    return String(stockOf(offer) - sold)
-}
-
 export function sizeValues(drop: Drop): Values {
     return Object.fromEntries(drop.offers.flatMap((offer, row) => [
-        [`sku${row}`, offer.sku], [`size${row}`, sizeOf(offer)], [`units${row}`, shownUnits(drop, offer)],
+        [`sku${row}`, offer.sku], [`size${row}`, sizeOf(offer)], [`units${row}`, String(unitsFor(drop, offer))],
         [`price${row}`, decimalOf(offer.unit_price, drop.currency_decimals)],
         [`article${row}`, drop.articleNumbers.get(offer.sku) ?? ""],
     ]))
@@ -100,7 +94,7 @@ export function articleChanges(drop: Drop | undefined, sizes: Omit<Size, "price"
 
 /** A form from before the drop was published can have changes that are no longer possible. They must not be dropped silently. */
 function restoreFixed(form: Form, row: number, drop: Drop, offer: Offer): void {
-    const present = { [`size${row}`]: cleanText(sizeOf(offer)), [`units${row}`]: shownUnits(drop, offer) }
+    const present = { [`size${row}`]: cleanText(sizeOf(offer)), [`units${row}`]: String(unitsFor(drop, offer)) }
     for (const [name, value] of Object.entries(present)) {
         if (form.get(name) !== value) form.reject(name, `The drop is published, so this form cannot set "${form.get(name)}".`)
     }
@@ -114,7 +108,7 @@ export function readSizes(form: Form, id: string, drop: Drop | undefined, curren
         const fixed = fixedOffer(form, row, drop)
         const name = fixed ? sizeOf(fixed) : form.get(`size${row}`)
         const sku = fixed?.sku ?? skuOf(id, name)
-        if (drop && fixed && form.get("seen") !== versionOf(drop)) restoreFixed(form, row, drop, fixed)
+        if (drop && fixed && isOwnOffer(drop, fixed) && form.get("seen") !== versionOf(drop)) restoreFixed(form, row, drop, fixed)
         if (!name) form.reject(`size${row}`, "Name this size, for example M or One size.")
         if (sizes.some(other => other.sku === sku || !fixed && other.name.toLowerCase() === name.toLowerCase())) {
             form.reject(`size${row}`, "This size is listed twice.")

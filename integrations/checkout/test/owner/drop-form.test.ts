@@ -70,6 +70,7 @@ test("a price far from the other sizes' or from the earlier one is asked about o
     assertAsks(await fill(editOf(id), { price1: "12.99", price2: "12.99" }), /M, L: .* to €12.99. That is less than half/)
     assertAsks(await fill(`${NEW_DROP}?copy=${id}`, { closes_at: DROP.closes_at, price0: "1299" }), /more than double/)
     assert.deepEqual(mistakesOf(await fill(editOf(id), { price0: "$12.99" })), ["price0"])
+    assert.deepEqual(mistakesOf(await fill(NEW_DROP, { ...DROP, pasted, currency: "€" })), ["currency"])
 })
 
 test("a copy needs a confirmation for as long as the original's units can be sold or paid for", async () => {

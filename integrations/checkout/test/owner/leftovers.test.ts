@@ -3,18 +3,18 @@ import assert from "node:assert/strict"
 import { after, before, test } from "node:test"
 import { leftoversId } from "../../src/owner/leftovers.js"
 import { type Buyer, Shop, Signal } from "../support/index.js"
-import { DROP, idOf, OWNER, ownerSteps, pathOf } from "../support/owner.js"
+import { DROP, idOf, mistakesOf, NEW_DROP, OWNER, ownerSteps, pathOf } from "../support/owner.js"
 import { GatewayProxy } from "../support/proxy.js"
 import { cancel, untilLate } from "../support/purchases.js"
 import { StaffMember } from "../support/staff.js"
 
 let shop: Shop, proxy: GatewayProxy, owner: StaffMember
-const { fill, press, publish } = ownerSteps(() => owner)
+const { formAt, fill, press, publish } = ownerSteps(() => owner)
 
 before(async () => {
     shop = await Shop.start({ serve: false })
     proxy = await GatewayProxy.start(shop.cluster.adminUrl)
-    shop.configure({ owner: { addresses: [OWNER] }, holdfast: { admin_url: proxy.url } })
+    shop.configure({ owner: { addresses: [OWNER] }, support: { addresses: [OWNER] }, holdfast: { admin_url: proxy.url } })
     await shop.service.start()
     owner = await StaffMember.signIn(shop, OWNER)
 })
@@ -79,32 +79,6 @@ test("the last unit goes to a late payment or to a new buyer, whichever comes fi
     assert.equal(await pay(orders[1]!), "refund_due")
 })
 
-test("after a kill at any step, the same form or a new one completes the one draft", async () => {
-    const steps = {
-        closing: async (_: string, original: string) => (await saleOf(original)).phase === "closed",
-        sale: (body: string) => body.includes('"offers"'),
-        page: (body: string) => body.includes('"description"'),
-    }
-    for (const [step, isReached] of Object.entries(steps)) {
-        const original = await publish({ title: step, description: "Whole" }), id = leftoversId(original)
-        const form = (await owner.open(pathOf(original))).form("leftovers"), killed = new Signal()
-        const unhook = proxy.hook(async (when, body) => {
-            if (when === "after" && await isReached(body, original)) await shop.service.kill().then(() => killed.fire())
-        })
-        await assert.rejects(owner.open(pathOf(original), form))
-        await killed.fired
-        unhook()
-        await shop.service.start()
-        assert.equal((await saleOf(original)).phase, "closed")
-        if (step !== "closing") assert.match((await press(id, "publish")).text, /interrupted. Repeat "Sell the leftovers"/)
-        const page = step === "sale" ? await press(original, "leftovers") : await owner.open(pathOf(original), form)
-        assert.match(page.text, /Whole/)
-        assert.equal((await press(id, "publish")).status, 200)
-        assert.deepEqual(await availableIn(id), [10, 20])
-        assert.equal((await shop.admin.call("listSales")).items.filter(sale => sale.title === step).length, 2)
-    }
-})
-
 test("the original cannot continue, and an old form does not overwrite the new drop", async () => {
     const original = await publish({ members: "on" })
     await shop.letClose(original)
@@ -138,4 +112,94 @@ test("people who have entered a draw come first, unless the drop is called off",
     await shop.idle()
     const id = await publishLeftovers(sale)
     assert.deepEqual([(await saleOf(id)).allocation, await availableIn(id)], ["first_come", [10, 20]])
+})
+
+test("exchanges, returns and call-offs of earlier drops change the one stock, and only their own revenue", async () => {
+    const first = await shop.createSale({ units: 3 }), [from, to] = [`${first}-42`, `${first}-43`]
+    const [exchanged, returned] = [await shop.buy(first), await shop.buy(first)]
+    const second = await publishLeftovers(first), buyer = await shop.signIn(second)
+    await fill(`${pathOf(second)}/edit`, { price0: "90", price1: "90" })
+    await order(buyer)
+    const checkout = await shop.startPayment(buyer)
+    checkout.pay()
+    const third = await publishLeftovers(second)
+    const revenueOf = async (id: string) => Number(/Revenue €(\S+)/.exec((await owner.open(pathOf(id))).text)?.[1])
+    async function assertFigures(available: number[], revenues: number[]): Promise<void> {
+        await shop.idle()
+        assert.deepEqual([await availableIn(third), [await revenueOf(first), await revenueOf(second)]], [available, revenues])
+    }
+    await assertFigures([0, 3], [240, 90])
+    await owner.act(exchanged.order, "size", { from, to })
+    await owner.act(returned.order, "refund-all", { restock: "on" })
+    await assertFigures([2, 2], [120, 90])
+    await press(second, "call-off", { confirmation: "Halden Runner" })
+    await assertFigures([3, 2], [120, 0])
+    await press(first, "call-off", { confirmation: "Halden Runner" })
+    await assertFigures([3, 3], [0, 0])
+    assert.deepEqual([exchanged.checkout, returned.checkout, checkout].map(paid => paid.paymentMade().balance), [0, 0, 0])
+})
+
+test("a rehearsal and an older form of the leftovers do not count units that were sold", async () => {
+    const original = await shop.createSale({ units: 4 }), { checkout } = await shop.reachCheckout(original)
+    const id = idOf(await press(original, "leftovers")), edit = `${pathOf(id)}/edit`, form = await formAt(edit)
+    await owner.open(edit, { ...form, price0: "98" })
+    checkout.pay()
+    await shop.idle()
+    const stale = await owner.open(edit, { ...form, price0: "99" })
+    const rehearsal = /rehearsal-[0-9a-f]{16}/.exec((await press(id, "rehearse")).markup)![0]
+    assert.deepEqual([mistakesOf(stale), await availableIn(rehearsal)], [[], [3, 4]])
+    assert.match(stale.text, /Saving again would set: [^;]*99.00 EUR/)
+})
+
+test("a drop and the form of its copy point to the drop that has the units now", async () => {
+    const first = idOf(await fill(NEW_DROP, DROP)), copyForm = () => owner.open(`${NEW_DROP}?copy=${first}`)
+    assert.doesNotMatch((await copyForm()).text, /leftovers/)
+    await press(first, "publish")
+    assert.match((await copyForm()).text, /use "Sell the leftovers"/)
+    const third = await publishLeftovers(await publishLeftovers(first))
+    for (const { markup, text } of [await copyForm(), await owner.open(pathOf(first))]) {
+        assert.ok(markup.includes(`${pathOf(third)}">the drop of the leftovers`), text)
+        assert.doesNotMatch(text, /Sell the leftovers/)
+    }
+})
+
+test("the advice for a draft whose entries have ended does not double its units", async () => {
+    const plain = idOf(await fill(NEW_DROP, DROP)), leftovers = idOf(await press(await publish(), "leftovers"))
+    for (const [id, advice] of [[leftovers, /Discard the draft, use "Sell the leftovers"/], [plain, /Discard the draft, copy it/]] as const) {
+        await fill(`${pathOf(id)}/edit`, { allocation: "draw", draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at })
+        await shop.endEntries(id)
+        assert.match((await press(id, "publish")).text, advice)
+        await press(id, "discard")
+    }
+    assert.deepEqual(await availableIn(await publishLeftovers(leftovers)), [10, 20])
+    const copy = await fill(`${NEW_DROP}?copy=${plain}`, { draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at })
+    assert.deepEqual(await availableIn(idOf(copy)), [10, 20])
+})
+
+// It comes last, because the shop can take a minute to become idle after these kills.
+test("after a kill at any step, the same form or a new one completes the one draft", async () => {
+    const steps = {
+        closing: async (_: string, original: string) => (await saleOf(original)).phase === "closed",
+        sale: (body: string) => body.includes('"offers"'),
+        page: (body: string) => body.includes('"description"'),
+    }
+    for (const [step, isReached] of Object.entries(steps)) {
+        const original = await publish({ title: step, description: "Whole" }), id = leftoversId(original)
+        const form = (await owner.open(pathOf(original))).form("leftovers"), killed = new Signal()
+        const unhook = proxy.hook(async (when, body) => {
+            if (when === "after" && await isReached(body, original)) await shop.service.kill().then(() => killed.fire())
+        })
+        await assert.rejects(owner.open(pathOf(original), form))
+        await killed.fired
+        unhook()
+        await shop.service.start()
+        assert.equal((await saleOf(original)).phase, "closed")
+        if (step === "sale") await press(id, "units", { sku: (await saleOf(id)).offers[0]!.sku, units: "1", remove: "on" })
+        if (step !== "closing") assert.match((await press(id, "publish")).text, /interrupted. Repeat "Sell the leftovers"/)
+        const page = step === "sale" ? await press(original, "leftovers") : await owner.open(pathOf(original), form)
+        assert.match(page.text, /Whole/)
+        assert.equal((await press(id, "publish")).status, 200)
+        assert.deepEqual(await availableIn(id), [step === "sale" ? 9 : 10, 20])
+        assert.equal((await shop.admin.call("listSales")).items.filter(sale => sale.title === step).length, 2)
+    }
 })
