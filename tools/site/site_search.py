@@ -2,6 +2,7 @@
 
 The text is written as a script, because a page that is opened from the disk cannot fetch JSON.
 """
+import configparser
 import html
 import json
 import pathlib
@@ -10,9 +11,11 @@ import shutil
 from collections.abc import Iterator
 from typing import Any
 
+from mkdocs.exceptions import PluginError
 from mkdocs.structure.files import Files
 from mkdocs.structure.pages import Page
 
+KEYWORDS = pathlib.Path(__file__).with_name("keywords.ini")
 HEADING = re.compile(r'<h\d id="([^"]*)">(.*?)<a class="headerlink".*?</h\d>')
 # Most readers want to do something, so instructions rank above the reference, the design and the history.
 WEIGHTS = {"reference": 0.8, "internals": 0.5, "CHANGELOG.md": 0.3, "README.md": 0.3}
@@ -24,19 +27,30 @@ def plain_text(markup: str) -> str:
     return re.sub(r"\s*\n\s*", "\n", html.unescape(re.sub(r"<[^>]*>", "", markup))).strip()
 
 
-def sections_of(page: Page) -> Iterator[dict[str, object]]:
+def read_keywords() -> dict[str, str]:
+    """The keywords of each section, by a name such as guides/kits.md#limits."""
+    pages = configparser.ConfigParser(interpolation=None)
+    pages.read_string(KEYWORDS.read_text(encoding="utf-8"), str(KEYWORDS))
+    return {f"{page}.md#{anchor}": words for page in pages.sections() for anchor, words in pages[page].items()}
+
+
+def sections_of(page: Page, keywords: dict[str, str]) -> Iterator[dict[str, object]]:
+    """Removes the entries that it uses from `keywords`."""
     parts = HEADING.split(page.content or "")
     weight = WEIGHTS.get(page.file.src_uri.partition("/")[0], 1)
     for anchor, heading, body in zip(parts[1::3], parts[2::3], parts[3::3]):
         yield {"url": f"{page.url}#{anchor}", "page": plain_text(parts[2]), "heading": plain_text(heading),
-               "text": plain_text(body), "weight": weight}
+               "keywords": keywords.pop(f"{page.file.src_uri}#{anchor}", ""), "text": plain_text(body), "weight": weight}
 
 
 def on_env(_: object, config: Any, files: Files) -> None:
     """MkDocs calls this when it has rendered the Markdown of all pages."""
     site = pathlib.Path(config["site_dir"])
     site.mkdir(parents=True, exist_ok=True)
-    sections = [section for file in files.documentation_pages() if file.page for section in sections_of(file.page)]
+    keywords = read_keywords()
+    sections = [section for file in files.documentation_pages() if file.page for section in sections_of(file.page, keywords)]
+    if keywords:
+        raise PluginError(f"{KEYWORDS} names sections that do not exist: {', '.join(keywords)}")
     (site / "sections.js").write_text(f"const SECTIONS = {json.dumps(sections)};\n", encoding="ascii")
     shutil.copyfile("/usr/share/javascript/lunr/lunr.min.js", site / "lunr.js")
     shutil.copyfile("/usr/share/doc/libjs-lunr/copyright", site / "lunr.copyright")
