@@ -9,12 +9,11 @@ import { Demo } from "./demo.js"
 import { inDays } from "./owner.js"
 
 const { MANUAL_IMAGES } = process.env
-/** These two have one height, so that they fit side by side. */
+/** As high as the dashboard of rush-picture.ts, so that they fit side by side. */
 const NARROW = { width: 360, height: 776 }
-const WIDE = { width: 1120, height: 776 }
 const SHORT = { width: 360, height: 380 }
 /** The README sets the width of its pictures, so they can have twice the resolution. */
-const IN_README = ["sale-page", "owner-sold-out", "dashboard"]
+const IN_README = ["sale-page", "owner-sold-out"]
 const VISITOR = "ada@mail.example"
 const complaints: string[] = []
 let demo: Demo, browser: Browser, page: Page
@@ -118,11 +117,6 @@ test("the dashboard and the staff page need no key", async () => {
     await page.getByText("Winter Sweater").first().waitFor()
     await page.getByText(/^The backup is/).waitFor()
     await check("dashboard", /orders/)
-    if (MANUAL_IMAGES) {
-        await fetch(`${demo.url}/demo/drops/${demo.firstDrop}/crowd`, { method: "POST" })
-        await until("a busy shop", () => demo.crowdOf(demo.firstDrop).count("paid") > 40)
-        await showInManual("dashboard", WIDE)
-    }
     await follow("Guide")
     await follow("Staff page")
     await page.locator("[name=q]").fill(VISITOR)
