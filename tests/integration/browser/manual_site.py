@@ -50,6 +50,22 @@ QUESTIONS = {
     '"SOLD_OUT"': "reference/problems.html#sold-out",
     "error: NO_LEADER": "reference/problems.html#no-leader",
     "--from": "reference/cli.html",
+    "Does it run on Ubuntu or macOS?": "reference/machines.html#ubuntu",
+    "Can I use a managed PostgreSQL?": "operations/cloud.html#managed-postgresql",
+    "Can I sell numbered seats?": "guides/kits.html#numbered-seats",
+    "Can I sell through Shopify?": "fit.html#can-i-sell",
+    "Is anybody using it in production?": "fit.html#is-it-ready",
+    "limit each customer to two items": "concepts.html#start-time",
+    "what happens if postgres goes down": "operations/postgresql.html#postgresql",
+    "how much RAM do I need": "operations/sizing.html#sizing",
+    "customer paid after the reservation expired": "guides/payments.html#late-payments",
+    "add more stock while the sale is running": "guides/warehouse.html#add-a-product",
+    "why am I getting 429": "reference/problems.html#rate-limited",
+    "can I run it on a single server": "operations/deploy.html#one-host",
+    "sell a t-shirt in several sizes": "guides/owner-page.html#sizes",
+    "log in with Google": "reference/http-api.html#tokens-from",
+    "how many orders per second can it handle": "reference/benchmarks.html#the-whole-path",
+    "ban a reseller": "guides/support.html#block-a-buyer",
 }
 
 

@@ -11,8 +11,8 @@ const NAME = /--\w[\w-]*|\w+(?:[_./-]\w+)+/g;
 // Otherwise, "won't" would find disputes that were won.
 const CONTRACTION = /\w+n['’]t\b|['’]s\b/g;
 // These words are common in questions, but say little about their subject.
-const FILLERS = new Set(`anybody anyone before after getting give go goes handle handled happen happens instead make many much need
-    possible put run running someone two use using want way work works`.split(/\s+/));
+const FILLERS = new Set(`anybody anyone after away before getting give go goes going handle handled happen happens instead
+    know made make many much need possible put run running see someone something still two use using want way work works`.split(/\s+/));
 const FILLER_WEIGHT = 0.1;
 const SYNONYM_WEIGHT = 0.9;
 
@@ -37,7 +37,7 @@ const index = lunr(builder => {
     builder.tokenizer = stemsOf;
     builder.pipeline.reset();
     builder.field("heading", { boost: 2 });
-    builder.field("keywords", { boost: 8 }); // Most sections have none, so Lunr takes any list for long and scores it low.
+    builder.field("keywords", { boost: 5 }); // Most sections have none, so Lunr takes any list for long and scores it low.
     builder.field("page", { boost: 0.5 });
     builder.field("text");
     builder.b(0.4); // Long reference tables are as relevant as short sections.
