@@ -89,7 +89,7 @@ def compared(results: Results) -> str:
         contenders = results["parts"][part]
         rows += [[title if name == "holdfast" else "", shown, rate(contenders[name]), p99(contenders[name]),
                   in_parts(contenders[name])] for name, shown in names.items()]
-    return table(("", "System", "Per second", "p99", "CPU time"), rows)
+    return table(("Workload", "System", "Per second", "p99", "CPU time"), rows)
 
 
 def relative(results: Results) -> str:
@@ -98,7 +98,7 @@ def relative(results: Results) -> str:
         other = list(names)[-1]
         pair = results["parts"][part]["holdfast"], results["parts"][part][other]
         rows.append([title, names[other], *(ratios(*pair, of=of) for of in (itemgetter("rate"), itemgetter("p99_ms"), cpu))])
-    return table(("", "holdfast relative to", "Rate", "p99", "CPU time"), rows)
+    return table(("Workload", "holdfast relative to", "Rate", "p99", "CPU time"), rows)
 
 
 def used_by(name: str) -> Callable[[Run], float]:

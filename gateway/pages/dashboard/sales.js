@@ -64,7 +64,7 @@ function phaseOf(s) {
 }
 
 function stockBar(sale) {
-    const parts = [["sold", ordered(sale, "sold")], ["held", ordered(sale, "reserved")], ["left", Math.max(0, sum(sale, "available"))]].filter(([, n]) => n)
+    const parts = [["sold", ordered(sale, "sold")], ["reserved", ordered(sale, "reserved")], ["left", Math.max(0, sum(sale, "available"))]].filter(([, n]) => n)
     const bar = make("div", { className: "bar", ariaHidden: "true" }, ...parts.map(([name, n]) => {
         const e = make("i", { className: name })
         e.style.flexGrow = n
