@@ -3,7 +3,7 @@
 
 Usage: rollback.py BUILD [--format-7] [TEST...]
 
-With --format-7, a cluster of one host begins in that data format, whose leaders log no ID of their history.
+With --format-7, a cluster of one host begins in that data format, as an upgraded one has it.
 """
 import contextlib
 import json

@@ -39,6 +39,8 @@ manager: sale pause launch
 manager: sale resume launch
 manager: sale put queue --currency EUR --offer none=1 --allocation line {OPEN}
 admin: eligibility grant launch member
+admin: denylist add reseller --until +30d --yes
+admin: denylist remove reseller --yes
 admin: line enter queue waiter none
 manager support viewer: line list queue
 support: line show queue waiter

@@ -134,7 +134,7 @@ class Demo:
         self.do(f'curl -sSf -H "Authorization: Bearer $(cat {key})" {dashboard.removesuffix("dashboard")}v1/cluster')
 
     def check_readme(self) -> None:
-        commands = self.reader.commands("Try it")
+        commands = self.reader.commands("Place an order")
         assert '"pending_payment"' in self.do(commands[commands.index(". .demo/env"):])
 
     def check_suggestions(self) -> None:
