@@ -1,4 +1,4 @@
-"""MkDocs hooks that write what theme/search.js needs: the text of every section, and the library Lunr.
+"""MkDocs hooks that write what theme/search.js needs: the text of every section, and Lunr for its stemmer.
 
 The text is written as a script, because a page that is opened from the disk cannot fetch JSON.
 """
@@ -18,7 +18,8 @@ from mkdocs.structure.pages import Page
 KEYWORDS = pathlib.Path(__file__).with_name("keywords.ini")
 HEADING = re.compile(r'<h\d id="([^"]*)">(.*?)<a class="headerlink".*?</h\d>')
 # Most readers want to do something, so instructions rank above the reference, the design and the history.
-WEIGHTS = {"reference": 0.8, "internals": 0.5, "CHANGELOG.md": 0.3, "README.md": 0.3}
+# A section with keywords answers a reader's question, so it has the full weight wherever it is.
+WEIGHTS = {"reference": 0.75, "internals": 0.5, "CHANGELOG.md": 0.3, "README.md": 0.3}
 
 
 def plain_text(markup: str) -> str:
@@ -27,20 +28,22 @@ def plain_text(markup: str) -> str:
     return re.sub(r"\s*\n\s*", "\n", html.unescape(re.sub(r"<[^>]*>", "", markup))).strip()
 
 
-def read_keywords() -> dict[str, str]:
-    """The keywords of each section, by a name such as guides/kits.md#limits."""
+def read_keywords() -> dict[str, list[str]]:
+    """The phrases of each section, by a name such as guides/kits.md#limits."""
     pages = configparser.ConfigParser(interpolation=None)
     pages.read_string(KEYWORDS.read_text(encoding="utf-8"), str(KEYWORDS))
-    return {f"{page}.md#{anchor}": words for page in pages.sections() for anchor, words in pages[page].items()}
+    return {f"{page}.md#{anchor}": re.split(r",\s*", phrases)
+            for page in pages.sections() for anchor, phrases in pages[page].items()}
 
 
-def sections_of(page: Page, keywords: dict[str, str]) -> Iterator[dict[str, object]]:
+def sections_of(page: Page, keywords: dict[str, list[str]]) -> Iterator[dict[str, object]]:
     """Removes the entries that it uses from `keywords`."""
     parts = HEADING.split(page.content or "")
-    weight = WEIGHTS.get(page.file.src_uri.partition("/")[0], 1)
+    weight = WEIGHTS.get(page.file.src_uri.partition("/")[0], 0.85)
     for anchor, heading, body in zip(parts[1::3], parts[2::3], parts[3::3]):
+        phrases = keywords.pop(f"{page.file.src_uri}#{anchor}", [])
         yield {"url": f"{page.url}#{anchor}", "page": plain_text(parts[2]), "heading": plain_text(heading),
-               "keywords": keywords.pop(f"{page.file.src_uri}#{anchor}", ""), "text": plain_text(body), "weight": weight}
+               "keywords": phrases, "text": plain_text(body), "weight": 1 if phrases else weight}
 
 
 def on_env(_: object, config: Any, files: Files) -> None:

@@ -66,6 +66,11 @@ QUESTIONS = {
     "log in with Google": "reference/http-api.html#tokens-from",
     "how many orders per second can it handle": "reference/benchmarks.html#the-whole-path",
     "ban a reseller": "guides/support.html#block-a-buyer",
+    "How much does it cost?": "fit.html#licence-and-cost",
+    "create a promo code": "guides/checkout-service.html#delivery-tax",
+    "which timezone is the start time in": "guides/owner-page.html#prepare",
+    "customer didn't get the login link": "reference/checkout-service.html#if-mails",
+    "do people in the queue need to keep the tab open": "guides/waiting-line.html#enter",
 }
 
 

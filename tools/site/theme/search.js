@@ -1,141 +1,142 @@
-// The search page. It indexes the sections that site_search.py wrote, and lists those that match the field in the header.
-/* global lunr, SECTIONS, SYNONYMS */
+// The search page. It compares the question with each passage of the sections that site_search.py wrote.
+// A passage is a heading, a phrase of keywords.ini or a sentence.
+// A section ranks by its closest passage, and by how often it mentions each topic of the question.
+/* global lunr, FILLERS, SECTIONS, SYNONYMS */
 const RESULTS_MAX = 30;
-const CANDIDATES_MAX = 60;
 const EXCERPT_MAX = 280;
 const STEM_MIN = 5;
 const WORD = /([\p{L}\p{N}]+)/gu;
 const SENTENCE_END = /\n|\. /;
 // An option, error code, field, event type or path, such as --all, SOLD_OUT, order.paid or /v1/orders.
-const NAME = /--\w[\w-]*|\w+(?:[_./-]\w+)+/g;
-// Otherwise, "won't" would find disputes that were won.
-const CONTRACTION = /\w+n['’]t\b|['’]s\b/g;
-// These words are common in questions, but say little about their subject.
-const FILLERS = new Set(`anybody anyone after away before getting give go goes going handle handled happen happens instead
-    know made make many much need possible put run running see someone something still two use using want way work works`.split(/\s+/));
-const FILLER_WEIGHT = 0.1;
-const SYNONYM_WEIGHT = 0.9;
-
-// The stemmer would turn "production" into "product", and "customer" into "custom".
-const knownStems = new Map([["production", "production"], ["customer", "customer"], ["customers", "customer"]]);
-
-// The reader waits while the page builds its index, so each word is stemmed only once.
-function stemOf(word) {
-    if (!knownStems.has(word)) {
-        knownStems.set(word, String(lunr.stemmer(new lunr.Token(word))));
-    }
-    return knownStems.get(word);
-}
-
-// Names such as orders-max, SOLD_OUT and /v1/orders are also found by their parts.
-const wordsOf = text => text.toLowerCase().replace(CONTRACTION, "").match(WORD) ?? [];
-const stemsOf = text => wordsOf(text).filter(lunr.stopWordFilter).map(stemOf);
-const keyOf = words => words.map(stemOf).join(" ");
-const synonyms = new Map(Object.entries(SYNONYMS).map(([typed, usual]) => [keyOf(wordsOf(typed)), stemsOf(usual)]));
-
-const index = lunr(builder => {
-    builder.tokenizer = stemsOf;
-    builder.pipeline.reset();
-    builder.field("heading", { boost: 2 });
-    builder.field("keywords", { boost: 5 }); // Most sections have none, so Lunr takes any list for long and scores it low.
-    builder.field("page", { boost: 0.5 });
-    builder.field("text");
-    builder.b(0.4); // Long reference tables are as relevant as short sections.
-    SECTIONS.forEach((section, id) => builder.add({ ...section, id }, { boost: section.weight }));
-});
-
-// An unfinished word can be shorter than its stem ("kuberne") or longer ("certifica", whose stem is "certif").
-function termsOf(stem) {
-    if (stem in index.invertedIndex) {
-        return [stem];
-    }
-    for (let length = stem.length - 1; length >= STEM_MIN; length--) {
-        if (stem.slice(0, length) in index.invertedIndex) {
-            return [`${stem}*`, stem.slice(0, length)];
-        }
-    }
-    return [`${stem}*`];
-}
-
-// A topic is one thing that the question mentions. A section scores with the best of the topic's terms.
-function topicOf(typedTerms, otherTerms, weight) {
-    const scores = new Map();
-    const stems = new Set();
-    for (const term of [...typedTerms, ...otherTerms]) {
-        const factor = typedTerms.includes(term) ? weight : weight * SYNONYM_WEIGHT;
-        for (const { ref, score, matchData } of index.query(query => query.term(term, { usePipeline: false }))) {
-            scores.set(SECTIONS[ref], Math.max(scores.get(SECTIONS[ref]) ?? 0, score * factor));
-            Object.keys(matchData.metadata).forEach(stem => stems.add(stem));
-        }
-    }
-    return { scores, stems, importance: weight * Math.log(1 + SECTIONS.length / scores.size) };
-}
-
-function topicsOf(phrase) {
-    const words = wordsOf(phrase);
-    const topics = [];
-    while (words.length) {
-        const word = words.shift();
-        const pairSynonyms = words.length && synonyms.get(keyOf([word, words[0]]));
-        if (pairSynonyms) {
-            words.shift();
-            topics.push(topicOf([], pairSynonyms, 1));
-        } else if (lunr.stopWordFilter(word) && !/^[a-z]$/.test(word)) {
-            const stem = stemOf(word);
-            const typedTerms = synonyms.has(stem) ? [stem] : termsOf(stem);
-            topics.push(topicOf(typedTerms, synonyms.get(stem) ?? [], FILLERS.has(word) ? FILLER_WEIGHT : 1));
-        }
-    }
-    return topics.filter(topic => topic.scores.size);
-}
+const NAME = /--\w[\w-]*|\w\w+(?:[_./-]\w+)+/g;
+const NEGATION = /\b\w+n['’]t\b|\b(?:cannot|cant|dont|doesnt|didnt|isnt|wont)\b/g;
+// A number that is not an HTTP status or a port.
+const QUANTITY = /^(\d\d?|[0-3]00|\d+000)$/;
+const FILLER_WEIGHT = 1;
+// A word that no keyword has is often incidental, such as the name of the reader's product.
+const UNINDEXED_WEIGHT = 0.7;
+const SYNONYM_WEIGHT = 0.85;
+const EMPHASIS_WEIGHT = 3;
+const SENTENCE_WEIGHT = 0.65;
 
 const sum = numbers => numbers.reduce((a, b) => a + b, 0);
-const importanceOf = topics => sum(topics.map(topic => topic.importance));
 const bestFirst = (a, b) => b.rank - a.rank;
-const searchableText = section => `${section.heading}\n${section.text}`.toLowerCase();
-const hasName = (text, name) => text.includes(name) && text.match(NAME).includes(name);
 
-// How much of the question a text mentions, from 0 to 1. Rare words count more.
-function coverageOf(text, topics) {
-    const stems = stemsOf(text);
-    const mentioned = topics.filter(topic => stems.some(stem => topic.stems.has(stem)));
-    return mentioned.length ? importanceOf(mentioned) / importanceOf(topics) : 0;
+function cached(compute) {
+    const results = new Map();
+    return key => results.get(key) ?? results.set(key, compute(key)).get(key);
 }
 
-// A section ranks higher the more of the topics it has, if it has the exact phrase, and above all if it has the exact names.
-function rankOf(section, phrase, names, topics) {
-    const found = topics.filter(topic => topic.scores.has(section));
-    const text = searchableText(section);
-    const phraseBoost = text.includes(phrase) ? 1.5 : 1;
-    const nameBoost = 8 ** names.filter(name => text.includes(name)).length;
-    return sum(found.map(topic => topic.scores.get(section))) * importanceOf(found) * phraseBoost * nameBoost;
-}
+// The stemmer would confuse these with "product", "custom", "account", "install" and "develop".
+const UNSTEMMED = /^(production|customer|accountant|accounting|instalment|installment|developer)s?$/;
+const stemOf = cached(word => word.match(UNSTEMMED)?.[1] ?? String(lunr.stemmer(new lunr.Token(word))));
+const wordsOf = text => text.toLowerCase().replace(NEGATION, "not").match(WORD) ?? [];
+const isStopWord = cached(word => !lunr.stopWordFilter(word) || /^[a-z]$/.test(word));
+const groups = SYNONYMS.map(group => group.split(", ").map(entry => wordsOf(entry).map(stemOf).join(" ")));
+const listed = new Set(groups.flat());
+const pairStarts = new Set(groups.flat().filter(term => term.includes(" ")).map(term => term.split(" ")[0]));
 
-// Words that share a sentence are more likely to be the answer than words that are scattered over a section.
-function closenessOf({ heading, keywords, text }, topics) {
-    const sentences = [keywords, ...text.split(SENTENCE_END)];
-    return Math.max(...sentences.map(sentence => coverageOf(`${heading} ${sentence}`, topics)));
-}
-
-function find(phrase, topics) {
-    const names = phrase.match(NAME) ?? [];
-    if (!topics.length) {
-        // The index omits common words, even in a name such as --all.
-        return SECTIONS.filter(section => names.some(name => hasName(searchableText(section), name)));
+// A term is the stem of a word, or of two words that synonyms.js lists together, such as "log in".
+function termsOf(text) {
+    const words = wordsOf(text);
+    const terms = new Set();
+    for (let i = 0; i < words.length; i++) {
+        const stem = stemOf(words[i]);
+        const pair = pairStarts.has(stem) && `${stem} ${stemOf(words[i + 1] ?? "")}`;
+        if (listed.has(pair)) {
+            terms.add(pair);
+            i++;
+        } else if (listed.has(stem) || !isStopWord(words[i])) {
+            terms.add(stem);
+        }
     }
-    return SECTIONS.filter(section => topics.some(topic => topic.scores.has(section)))
-        .map(section => ({ section, rank: rankOf(section, phrase, names, topics) }))
-        .sort(bestFirst)
-        .slice(0, CANDIDATES_MAX)
-        .map(({ section, rank }) => ({ section, rank: rank * closenessOf(section, topics) }))
+    return terms;
+}
+
+const fillers = termsOf(FILLERS);
+const indexed = new Set(SECTIONS.flatMap(section => section.keywords).flatMap(phrase => [...termsOf(phrase)]));
+const sectionsWith = new Map();
+for (const section of SECTIONS) {
+    section.phrases = [section.heading, ...section.keywords].map(termsOf);
+    section.title = termsOf(section.page);
+    section.sentences = section.text.split(SENTENCE_END).map(termsOf);
+    for (const passage of [section.title, ...section.phrases, ...section.sentences]) {
+        passage.forEach(term => sectionsWith.set(term, (sectionsWith.get(term) ?? new Set()).add(section)));
+    }
+}
+
+// An unfinished word can be shorter than its stem ("kuberne") or longer ("certifica", whose stem is "certif").
+function completionsOf(term) {
+    return [...sectionsWith.keys()].filter(known => known.startsWith(term) || (known.length >= STEM_MIN && term.startsWith(known)));
+}
+
+// A topic is a term with its synonyms. The fewer sections mention it, the more it weighs.
+const topicOf = cached(term => {
+    const isKnown = sectionsWith.has(term) || listed.has(term);
+    const synonyms = isKnown ? groups.filter(group => group.includes(term)).flat() : completionsOf(term);
+    const sections = new Set([term, ...synonyms].flatMap(other => [...sectionsWith.get(other) ?? []]));
+    const rarity = Math.log(2 + SECTIONS.length / (sections.size + 30));
+    const weight = [term, ...synonyms].some(other => indexed.has(other)) ? rarity : rarity * UNINDEXED_WEIGHT;
+    return { term, synonyms, sections, weight: fillers.has(term) || QUANTITY.test(term) ? FILLER_WEIGHT : weight };
+});
+
+function topicsOf(question) {
+    const terms = wordsOf(question).every(isStopWord) ? [] : [...termsOf(question)];
+    return terms.map(topicOf).filter(topic => topic.sections.size);
+}
+
+function matchOf(topic, terms) {
+    if (terms.has(topic.term)) {
+        return 1;
+    }
+    return topic.synonyms.some(synonym => terms.has(synonym)) ? SYNONYM_WEIGHT : 0;
+}
+
+const overlapOf = (topics, terms) => sum(topics.map(topic => topic.weight * matchOf(topic, terms)));
+const weightOf = cached(terms => sum([...terms].map(term => topicOf(term).weight)));
+
+// A passage is close if it has much of the question, and twice as close if the two are the same.
+function closenessOf(passage, topics) {
+    const overlap = overlapOf(topics, passage);
+    return overlap && overlap * (1 + Math.min(1, overlap / weightOf(passage)) * overlap / sum(topics.map(topic => topic.weight)));
+}
+
+// How much a section is about a topic, from 0 to 1. Each further mention adds less.
+function emphasisOf(section, topic) {
+    const count = passages => sum(passages.map(passage => matchOf(topic, passage)));
+    const mentions = count([section.title, ...section.phrases]) + Math.sqrt(count(section.sentences)) / 3;
+    return mentions / (mentions + 1);
+}
+
+function relevanceOf(section, topics) {
+    const found = topics.filter(topic => topic.sections.has(section));
+    if (!found.length) {
+        return 0;
+    }
+    const closest = passages => Math.max(...passages.map(passage => closenessOf(passage, topics)));
+    const emphasis = sum(found.map(topic => topic.weight * emphasisOf(section, topic)));
+    return Math.max(closest(section.phrases), SENTENCE_WEIGHT * closest(section.sentences)) + EMPHASIS_WEIGHT * emphasis;
+}
+
+const namesOf = cached(section => `${section.heading}\n${section.text}`.toLowerCase().match(NAME) ?? []);
+
+// Each exact name doubles a section's rank. It also finds a name that has no topic, such as --all.
+function find(question, topics) {
+    const names = question.match(NAME) ?? [];
+    const rankOf = section => {
+        const exact = names.filter(name => namesOf(section).includes(name)).length;
+        return (relevanceOf(section, topics) + exact) * 2 ** exact * section.weight;
+    };
+    return SECTIONS.map(section => ({ section, rank: rankOf(section) }))
+        .filter(result => result.rank)
         .sort(bestFirst)
         .map(result => result.section);
 }
 
 // The paragraph or table row that matches best.
-function excerptOf(text, phrase, topics) {
-    const exact = [phrase, ...phrase.match(NAME) ?? []];
-    const rank = line => exact.filter(part => line.toLowerCase().includes(part)).length + coverageOf(line, topics);
+function excerptOf(text, question, topics) {
+    const exact = [question, ...question.match(NAME) ?? []];
+    const rank = line => (1 + overlapOf(topics, termsOf(line))) * 2 ** exact.filter(part => line.toLowerCase().includes(part)).length;
     const best = text.split("\n").map(line => ({ line, rank: rank(line) })).sort(bestFirst)[0].line;
     return best.length > EXCERPT_MAX ? `${best.slice(0, EXCERPT_MAX)}…` : best;
 }
@@ -146,21 +147,23 @@ function element(name, ...children) {
     return created;
 }
 
-function resultOf({ url, page, heading, text }, phrase, topics) {
+function resultOf({ url, page, heading, text }, question, topics) {
     const link = element("a", page === heading ? page : `${page} › ${heading}`);
     link.href = url;
-    const words = excerptOf(text, phrase, topics).split(WORD);
-    const marked = words.map(word => (coverageOf(word, topics) ? element("mark", word) : word));
+    const words = excerptOf(text, question, topics).split(WORD);
+    const asked = new Set(topics.flatMap(topic => [...topic.term.split(" "), ...topic.synonyms]));
+    const isAsked = word => !isStopWord(word) && asked.has(stemOf(word));
+    const marked = words.map(word => (isAsked(word.toLowerCase()) ? element("mark", word) : word));
     return element("li", link, element("p", ...marked));
 }
 
 function show(typed) {
-    const phrase = typed.replace(/["“”`]/g, "").trim().toLowerCase();
-    const topics = topicsOf(phrase);
-    const sections = find(phrase, topics).slice(0, RESULTS_MAX);
+    const question = typed.replace(/["“”`]/g, "").trim().toLowerCase();
+    const topics = topicsOf(question);
+    const sections = find(question, topics).slice(0, RESULTS_MAX);
     const verdict = `${sections.length ? "The best matches" : "Nothing was found"} for “${typed}”`;
-    document.querySelector("[role=status]").textContent = phrase ? verdict : "Type a question, an option or an error code.";
-    document.getElementById("results").replaceChildren(...sections.map(section => resultOf(section, phrase, topics)));
+    document.querySelector("[role=status]").textContent = question ? verdict : "Type a question, an option or an error code.";
+    document.getElementById("results").replaceChildren(...sections.map(section => resultOf(section, question, topics)));
 }
 
 const field = document.querySelector("[name=q]");
