@@ -119,12 +119,15 @@ function relevanceOf(section, topics) {
 }
 
 const namesOf = cached(section => `${section.heading}\n${section.text}`.toLowerCase().match(NAME) ?? []);
+const hasOption = (section, name) => namesOf(section).includes(`--${name}`);
+// A hyphenated word is a name only if it is an option: "orders-max" is one, and "read-only" is not.
+const isName = word => /--|[_./]/.test(word) || SECTIONS.some(section => hasOption(section, word));
 
 // Each exact name doubles a section's rank. It also finds a name that has no topic, such as --all.
 function find(question, topics) {
-    const names = question.match(NAME) ?? [];
+    const names = question.match(NAME)?.filter(isName) ?? [];
     const rankOf = section => {
-        const exact = names.filter(name => namesOf(section).includes(name)).length;
+        const exact = names.filter(name => namesOf(section).includes(name) || hasOption(section, name)).length;
         return (relevanceOf(section, topics) + exact) * 2 ** exact * section.weight;
     };
     return SECTIONS.map(section => ({ section, rank: rankOf(section) }))
