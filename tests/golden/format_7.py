@@ -53,8 +53,12 @@ def wrap_event_ring(cluster: Cluster) -> None:
             wait_persisted(cluster)
 
 
-def write_past(cluster: Cluster, url: str, time: TimeJump) -> None:
-    """Sales that end and leave memory, and a restore that repeats a late payment. Afterwards the node has the real time."""
+def write_past(cluster: Cluster, url: str, time: TimeJump, write_lost: Callable[[], None] = lambda: None,
+               denied_users: int = 0) -> None:
+    """Sales that end and leave memory, and a restore that repeats a late payment. Afterwards the node has the real time.
+
+    For later formats: the restore also loses what write_lost does, and their denied users stay in memory.
+    """
     sales = {"past1": "poster1", "past2": "poster2", "restored": "replayed"}
     for sale, sku in sales.items():
         cluster.stage.put_sku(sku, 3)
@@ -78,6 +82,7 @@ def write_past(cluster: Cluster, url: str, time: TimeJump) -> None:
     def deliver_and_pay() -> None:
         cluster.ctl("sku", "adjust", "replayed", "+1")
         cluster.ctl("order", "pay", replayed)
+        write_lost()
         wait_persisted(cluster)
 
     format_6.restore(cluster, url, deliver_and_pay)
@@ -88,7 +93,8 @@ def write_past(cluster: Cluster, url: str, time: TimeJump) -> None:
 
     cluster.node(1).options += ["--events-max", "100000"]
     time.forward(PAST_MS - 3 * HOUR_MS)
-    cluster.wait("all other users have left memory", lambda: "\nholdfast_users 1\n" in cluster.node(1).metrics_text())
+    cluster.wait("all other users have left memory",
+                 lambda: f"\nholdfast_users {1 + denied_users}\n" in cluster.node(1).metrics_text())
 
 
 def has_past(cluster: Cluster) -> bool:

@@ -23,6 +23,7 @@ foreach format : data_formats
 endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
 test('golden-stories-7', scenario, args: files('stories_format_7.scenario'), suite: 'table')
+test('golden-stories-8', scenario, args: files('stories_format_8.scenario'), suite: 'table')
 test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite: 'table')
 test('golden-before-8', scenario, args: files('before_format_8.scenario'), suite: 'table')
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')

@@ -25,8 +25,9 @@ import format_4
 import format_5
 import format_6
 import format_7
+import format_8
 
-BROUGHT = {2: format_2, 3: format_3, 4: format_4, 5: format_5, 6: format_6, 7: format_7}
+BROUGHT = {2: format_2, 3: format_3, 4: format_4, 5: format_5, 6: format_6, 7: format_7, 8: format_8}
 OLD_PART = 1  # ends the names of what the old release has written alone
 
 
