@@ -285,7 +285,7 @@ def test_reused_order_ids(shop):
 
 
 def test_last_units_sold_twice(shop):
-    """A has a restored order, from which the second unit is taken. B has none, so it has a shortfall."""
+    """Both SKUs are oversold. Format 7 instead takes a unit from the restored order of A, and has a shortfall of B."""
     def leave_one_of_each(host):
         host.ctl("sku", "write-off", "A", UNITS - 2, "--yes")
         host.ctl("sku", "put", "B")
@@ -303,17 +303,23 @@ def test_last_units_sold_twice(shop):
     with database_away(shop), host.running():
         buy_both("bob")
         host.copy_backup("followed")
-    recover(shop, host, says="too few units for all of their orders: 1")
+    in_format_7 = isinstance(shop, ShopInFormat7)
+    field, lacking = ("missing", {"A": 1}) if in_format_7 else ("oversold", {"A": 1, "B": 1})
+    recover(shop, host, says=f"too few units for all of their orders: {len(lacking)}")
     with host.running():
         rows = save_losses(host)
-        lacking = "missing" if isinstance(shop, ShopInFormat7) else "oversold"
-        assert [(row["id"], row["details"][lacking]) for row in rows if "cover_missing_units" in row["tasks"]] == [("A", 1)]
-        shortfall, order = [row for row in rows if row["obstacle"] == "not_in_stock"]
+        assert {row["id"]: row["details"][field] for row in rows if "cover_missing_units" in row["tasks"]} == lacking
         host.resume()
+        if in_format_7:
+            shortfall, order = [row for row in rows if row["obstacle"] == "not_in_stock"]
+        else:
+            order = next(row for row in rows if row["kind"] == "order")
         release = ["cluster", "apply-losses", "losses.json", "--release", order["id"], "--yes"]
-        assert f"--deferred {shortfall['key']}" in host.ctl(*release, status=FAILURE).stdout
+        if in_format_7:
+            assert f"--deferred {shortfall['key']}" in host.ctl(*release, status=FAILURE).stdout
+            release += ["--deferred", shortfall["key"]]
         for _ in range(2):
-            host.ctl(*release, "--deferred", shortfall["key"])
+            host.ctl(*release)
             assert [(sku["available"], sku["missing"]) for sku in host.ctl_json("sku", "list")] == [(0, 0), (0, 0)]
         persist(host)
 

@@ -96,7 +96,9 @@ static void explain_missing_units(const json_t *rows)
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *details = json_object_get(json_array_get(rows, i), "details");
-        count += losses_number(details, "missing") > 0 ? 1 : 0;
+        if (losses_number(details, "missing") > 0 || losses_number(details, "oversold") > 0) {
+            count++;
+        }
     }
     if (count > 0) {
         fprintf(stderr, "  SKUs with too few units for all of their orders: %zu\n", count);
