@@ -4,7 +4,7 @@
 Usage: tests/bench/path_report.py [--check] [--waiting FILE] [RESULTS]
 
 RESULTS: what whole_path.py --out wrote for all parts. It replaces whole_path.json, which holds the published results and is the
-default. --waiting: the same for waiting.py and waiting.json, from a run against release 0.4.0.
+default. --waiting: the same for waiting.py and waiting.json.
 --check changes nothing, and fails if the chart or a table differs from the results.
 """
 import argparse

@@ -43,7 +43,7 @@ RUNS = {
     "everything": {"tests/bench/measure.py --out results.jsonl": MEASURE + "--out EMPTY/results.jsonl p6 p7"},
     "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients")} | {
         "tests/bench/crowd.py --build build-demo pages": CROWD + "pages"},
-    "waiting": {"tests/bench/waiting.py --than OTHER-BUILD --out waiting.json":
+    "waiting": {"tests/bench/waiting.py --out waiting.json":
                     "tests/bench/waiting.py --build BUILD --than BUILD --short --out EMPTY/waiting.json"},
     "database": {"tests/bench/backup_cycle.py build-demo": "tests/bench/backup_cycle.py BUILD --short --rate 1000",
                  "tests/bench/old_orders.py build-demo --reads 5000": "tests/bench/old_orders.py BUILD --orders 6400 --reads 50",

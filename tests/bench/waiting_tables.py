@@ -57,8 +57,8 @@ def per_person(results: Results) -> str:
 def find_flaw(results: Results) -> str | None:
     """Why a run cannot be published."""
     builds = results["builds"].values()
-    if "other" not in results["builds"]:
-        return "it is not from a run with --than"
+    if "other" in results["builds"]:
+        return "it is from a run with --than"
     if any(run["late_s"] > LATE_MAX_S for build in builds for run in build.values()):
         return "the load generator fell behind; use fewer buyers"
     if any(per_buyer(build, lambda run: run["nodes_s"]) <= 0 for build in builds):
