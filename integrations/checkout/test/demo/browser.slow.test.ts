@@ -90,7 +90,7 @@ test("the owner publishes a drop, and a crowd buys it", async () => {
     await follow("Sign in as the owner")
     await page.getByLabel("Title").fill("Winter Sweater")
     for (const [row, units] of ["20", "40", "20"].entries()) await page.getByLabel(`units ${row + 1}`).fill(units)
-    await page.getByLabel("Closes").fill(inDays(2))
+    await page.getByLabel(/^Closes/).fill(inDays(2))
     await press("Save and preview")
     await page.getByLabel("Yes, this is intended").check()
     assert.match(complaints.splice(0).join(), /^[^,]*status of 409[^,]*$/)
