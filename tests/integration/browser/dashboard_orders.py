@@ -193,6 +193,7 @@ def check_payment_under_way(driver, c):
 
 def check_long_cart(driver, c):
     """It has no prices, so a refund only takes units back."""
+    c.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
     c.stage.expect(201, "PUT", "/v1/sales/shop", {"catalogue": True, "currency": "EUR"}, who="admin", listener="admin",
                    headers={"If-None-Match": "*"})
     lines = [{"sku": f"part-{number}", "quantity": 2} for number in range(100)]
