@@ -24,7 +24,7 @@
 #define SALE_LATER_OPTIONS(X) \
     X(DURATION, pending_payment_timeout_ms, "pending-payment-timeout", "PENDING PAYMENT TIMEOUT", 5, \
       1000, 60 * INT64_C(86400000), \
-      "how long a pending payment can hold an order, from 1 second to 60 days (default: off)") \
+      "how long a pending payment can keep an order's units reserved, from 1 second to 60 days (default: off)") \
     X(DURATION, line_hold_ms, "line-hold", "LINE HOLD", 5, 1, 86400000, \
       "how long returned units are kept for the first entry of the waiting line, at most 24 hours (default: off)") \
     X(TIME, buyer_exchange_until, "buyer-exchange-until", "BUYER EXCHANGE UNTIL", 5, 1, TIME_MS_MAX, \

@@ -2549,7 +2549,7 @@ export interface components {
             draw_source?: string;
             /**
              * Format: int64
-             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off)
+             * @description how long a pending payment can keep an order's units reserved, from 1 second to 60 days (default: off)
              */
             pending_payment_timeout_ms?: number;
             /**
@@ -2728,7 +2728,7 @@ export interface components {
             draw_source?: string;
             /**
              * Format: int64
-             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off); default: 0
+             * @description how long a pending payment can keep an order's units reserved, from 1 second to 60 days (default: off); default: 0
              */
             pending_payment_timeout_ms?: number;
             /**
@@ -2848,7 +2848,7 @@ export interface components {
             payment_timeout_ms?: number;
             /**
              * Format: int64
-             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off); default: 0
+             * @description how long a pending payment can keep an order's units reserved, from 1 second to 60 days (default: off); default: 0
              */
             pending_payment_timeout_ms?: number;
             /**
@@ -3118,7 +3118,7 @@ export interface components {
             draw_source?: string | null;
             /**
              * Format: int64
-             * @description how long a pending payment can hold an order, from 1 second to 60 days (default: off)
+             * @description how long a pending payment can keep an order's units reserved, from 1 second to 60 days (default: off)
              */
             pending_payment_timeout_ms?: number | null;
             /**
