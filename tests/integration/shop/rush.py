@@ -21,8 +21,20 @@ def play(gateways: int) -> None:
         found = json.loads(played.stdout or "{}")
         assert (played.returncode, found.get("wrong")) == (0, 0), played.returncode
         assert found["gateways"] == gateways and found["refused_by_gateways"] > 0, found
+        assert found["all_gone_s"] > 0, found
+
+
+def test_expired_units_are_not_gone() -> None:
+    """There are as many orders as units, but half of them expire, most long before the last is placed."""
+    slow = ["--people", "200", "--units", "200", "--lead", "1s", "--within", "20s", "--payment-timeout", "2s",
+            "--lapse", "50", "--cancel", "0"]
+    with bare_demo("--no-postgres") as base:
+        report = subprocess.run([BUILD + "/tools/bench/holdfast-bench", "rush", "--state", base + "/demo/demo.json", *slow],
+                                stdout=subprocess.PIPE, text=True, timeout=240, check=True).stdout
+        assert "0 cancelled" in report and "all units were gone" not in report, report
 
 
 if __name__ == "__main__":
     play(1)
     play(2)
+    test_expired_units_are_not_gone()

@@ -46,7 +46,8 @@ struct rush_options {
 
 struct rush_order {
     uint64_t id;
-    uint32_t expires_ms; /* not before this, if nobody pays */
+    uint32_t expires_ms;  /* not before this, if nobody pays */
+    uint32_t returned_ms; /* by then it has expired; 0 if its buyer means to pay or cancel */
 };
 
 /* Until the sale opens; until everybody has pressed the button once, before the leader is killed and after that; the rest. */
@@ -73,6 +74,8 @@ struct rush {
     uint64_t pressed, left, cancelled, lapsed, paid, paid_late;
     struct rush_order *orders; /* by person.order */
     uint32_t granted;
+    uint32_t swept,
+        expired;          /* among the first `swept` orders, `expired` have returned their unit */
     uint32_t returned_ms; /* by then all unpaid orders have expired */
     uint32_t
         found_open_ms; /* when somebody first got an answer of the open sale; UINT32_MAX: not yet */

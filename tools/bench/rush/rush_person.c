@@ -98,6 +98,7 @@ static void got_order(struct rush *r, const struct crowd_call *call)
     if (fate < r->options.lapse_percent) {
         r->lapsed++;
         r->returned_ms = now_ms + timeout_ms + EXPIRES_MS;
+        r->orders[p->order].returned_ms = r->returned_ms;
         witness_returned(&r->witness, r->orders[p->order].expires_ms, r->returned_ms);
         crowd_finish(p, PERSON_LAPSED);
         return;

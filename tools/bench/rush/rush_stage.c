@@ -30,10 +30,14 @@ void rush_begin_phase(struct rush *r, enum rush_phase phase)
 void rush_granted(struct rush *r, const struct crowd_call *call)
 {
     uint32_t now_ms = call->now_ms;
+    while (r->swept < r->granted && r->orders[r->swept].returned_ms <= now_ms) {
+        r->expired += r->orders[r->swept].returned_ms != 0;
+        r->swept++;
+    }
     r->granted++;
     r->granted_early += now_ms < r->opens_not_before_ms;
     r->found_open_ms = now_ms < r->found_open_ms ? now_ms : r->found_open_ms;
-    if (r->gone_ms == 0 && r->granted - r->cancelled >= r->options.units) {
+    if (r->gone_ms == 0 && r->granted - r->cancelled - r->expired >= r->options.units) {
         r->gone_ms = now_ms;
         report_tell(&r->run.report, "all units are gone, %.2f s after the opening",
                     ((double)now_ms - r->opens_ms) / 1000);
