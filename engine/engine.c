@@ -449,6 +449,13 @@ static bool is_malformed(const struct reply *r)
     return r->result == RESULT_INVALID && r->detail != 0;
 }
 
+/* The key belongs to a payment whose answer has expired. Stored in its place, the refusal would hide the order that it paid. */
+static bool is_key_taken(const struct engine *e, const struct reply *r)
+{
+    return r->result == RESULT_IDEMPOTENCY_KEY_REUSED &&
+           rule_in_force(e, RULE_OLD_PAYMENTS_STAY_MATCHED);
+}
+
 /* Runs a command whose key, if it has one, is new, and keeps the answer. */
 static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
 {
@@ -474,7 +481,7 @@ static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
     }
     bool placed = placing && r->result == RESULT_OK && (r->flags & REPLY_ENTERED) == 0;
     bool kept = keyed && !placed && !result_is_try_again(r->result) && !is_malformed(r) &&
-                !payment_is_none(e, in, r->result);
+                !is_key_taken(e, r) && !payment_is_none(e, in, r->result);
     if (!kept || e->root->initialized == 0) {
         return;
     }
@@ -509,9 +516,15 @@ static void apply_command(struct engine *e, struct intent *in, struct reply *r)
     }
     if (!in->hashed && in->command.kind != COMMAND_INIT) {
         r->result = (uint8_t)refuse_capacity(r, LIMIT_NONE);
-    } else if (!in->hashed || in->command.key.len == 0 || !idempotency_answer(e, in, r)) {
-        run_and_keep(e, in, r);
-        if (author_is_known(&in->command.author)) {
+    } else {
+        bool is_new = !in->hashed || in->command.key.len == 0 || !idempotency_answer(e, in, r);
+        if (is_new) {
+            run_and_keep(e, in, r);
+        }
+        if (r->result == RESULT_IDEMPOTENCY_KEY_REUSED) {
+            hand_over_check_conflict(e, in, r);
+        }
+        if (is_new && author_is_known(&in->command.author)) {
             audit_log_add(e, &in->command, r);
         }
     }

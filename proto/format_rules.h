@@ -35,6 +35,7 @@
     RULE(SHOP_ACCEPTS_LATE_PAYMENT, 8, "the shop is not told why a late payment is refused, and cannot accept it") \
     RULE(REFUNDS_CAN_BE_GOODWILL,   8, "a refund cannot be marked as goodwill, and deductions from a return are not reported") \
     RULE(STRIKES_OUTLAST_RETENTION, 8, "a payment does not remove the strike of an order that has left memory") \
+    RULE(OLD_PAYMENTS_STAY_MATCHED, 8, "after the retention time, a repeated payment report can be ignored or can hide a refund") \
     RULE(RESTORE_KEEPS_PREORDERS,   8, "a restore cannot hold back more units than are in stock") \
     RULE(CATALOGUE_SALES,           8, "there are no catalogue sales")
 /* clang-format on */

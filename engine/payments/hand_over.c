@@ -7,6 +7,7 @@
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
+#include "engine/payments/returnable.h"
 
 #define HAND_OVERS_MAX 16 /* of one unpaid order, that are followed */
 
@@ -67,5 +68,19 @@ void hand_over_redirect(const struct engine *e, struct intent *in)
         if (c->payment.order != named) {
             fingerprint_take_payment(e, in);
         }
+    }
+}
+
+void hand_over_check_conflict(const struct engine *e, const struct intent *in, struct reply *r)
+{
+    if (!command_reports_payment(&in->command) ||
+        !rule_in_force(e, RULE_OLD_PAYMENTS_STAY_MATCHED)) {
+        return;
+    }
+    uint64_t id = in->archived != 0 ? in->archived : in->command.payment.order;
+    struct reply recall = e->blank;
+    if (id != 0 && order_find(e, id) == 0 && refuse_order(e, id, &recall) == RESULT_ARCHIVED) {
+        *r = recall;
+        r->result = RESULT_ARCHIVED;
     }
 }

@@ -9,5 +9,8 @@
 uint64_t hand_over_follow(const struct engine *e, uint64_t id, uint64_t *archived);
 /* Makes a payment event name that order, and sets in->archived. Other commands stay as they are. */
 void hand_over_redirect(const struct engine *e, struct intent *in);
+/* A payment report that seems to reuse an ID may name an order that has become the paid one. If memory cannot tell, this turns
+ * the refusal in r into RESULT_ARCHIVED. */
+void hand_over_check_conflict(const struct engine *e, const struct intent *in, struct reply *r);
 
 #endif

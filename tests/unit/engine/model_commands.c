@@ -471,6 +471,22 @@ static uint64_t follow_hand_over(struct model *m, struct command *c)
                                                                                        : 0;
 }
 
+/* A payment's ID counts as reused only once the orders that its report leads to are in memory. */
+static void recall_before_conflict(struct model *m, const struct command *c, uint64_t archived,
+                                   struct reply *r)
+{
+    if ((c->kind != COMMAND_PAYMENT_APPLY && c->kind != COMMAND_PAYMENT_REPORT) || m->format < 8) {
+        return;
+    }
+    uint64_t id = archived != 0 ? archived : c->payment.order;
+    struct reply recall = {.index = m->index, .origin_index = m->index, .time_ms = m->time};
+    if (id != 0 && model_find_order(m, id) < 0 &&
+        model_unknown_order(m, id, &recall) == RESULT_ARCHIVED) {
+        *r = recall;
+        r->result = RESULT_ARCHIVED;
+    }
+}
+
 /* Returns false: it was done before. */
 static bool apply(struct model *m, uint32_t position, struct command *c, const void *encoded,
                   size_t size, struct reply *r)
@@ -501,6 +517,7 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
     if (known >= 0) {
         if (!same) {
             r->result = RESULT_IDEMPOTENCY_KEY_REUSED;
+            recall_before_conflict(m, c, archived, r);
         } else {
             replay(m, c, a, r);
             m->reached[PATH_CART_REORDERED] +=
@@ -526,6 +543,10 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
     witness(m, m->about_sale, m->about_sku, r);
     if (r->result == RESULT_SOLD_OUT && m->format >= 2) {
         r->available = can_be_ordered;
+    }
+    if (r->result == RESULT_IDEMPOTENCY_KEY_REUSED && m->format >= 8) {
+        recall_before_conflict(m, c, archived, r);
+        return true;
     }
     bool leaves_key_free = r->result == RESULT_INVALID && r->detail != 0;
     if (!keyed || leaves_key_free || r->result == RESULT_BACKLOG_FULL ||
