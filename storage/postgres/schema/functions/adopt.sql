@@ -1,7 +1,7 @@
 -- A cluster that was restored from a backup takes over the database of the cluster that the backup is of
--- (docs/adr/0013-backups.md). The database has usually seen more than the backup holds: what came after it is set aside, and
--- everything else is put back to where it was at the backup's log index. adopt does the first part; the triggers rewind_... on
--- holdfast.cluster do theirs when it changes cluster_id.
+-- (docs/internals/design/backups.md). The database has usually seen more than the backup holds: what came after it is set
+-- aside, and everything else is put back to where it was at the backup's log index. adopt does the first part; the triggers
+-- rewind_... on holdfast.cluster do theirs when it changes cluster_id.
 
 -- last_sequence, last_index: of the backup. acked: for each shard, what the backup's cluster knew to be
 -- here. One transaction; returns how many rows were set aside of each kind. SQLSTATEs: HF004 the database

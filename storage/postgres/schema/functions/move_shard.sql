@@ -1,4 +1,4 @@
--- A shard moves to another server (docs/adr/0047-several-postgresql-servers.md). Each function is a transaction; the same ones
+-- A shard moves to another server (docs/internals/design/postgresql.md). Each function is a transaction; the same ones
 -- finish a move that was interrupted.
 
 -- On the source, first: the shard does not lie here any more. Its rows stand in tables of their own.

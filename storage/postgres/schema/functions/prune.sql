@@ -130,7 +130,7 @@ END $$;
 
 -- Deletes the orders that can go among the next `most`, with all that belongs to them. last_id: where to go on; NULL:
 -- there are no more. It takes no lock that a persister waits for. dry: only counts. The state machine must not recall
--- these orders any more (docs/adr/0052-orders-are-pruned.md): use holdfastctl order prune. SQLSTATE HF004: the
+-- these orders any more (docs/internals/design/postgresql.md): use holdfastctl order prune. SQLSTATE HF004: the
 -- database is another cluster's.
 CREATE OR REPLACE FUNCTION holdfast.prune_orders(of_cluster uuid, of_shard integer, after_id bigint, up_to_id bigint,
                                                  older_than timestamptz, in_memory bigint[], most bigint, dry boolean)

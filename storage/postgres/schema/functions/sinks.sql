@@ -1,5 +1,5 @@
--- Where events go (docs/adr/0029-relay.md). What people change is one function each, so that a relay that works at the same moment
--- sees all of it or nothing.
+-- Where events go (docs/internals/design/postgresql.md). What people change is one function each, so that a relay that works at
+-- the same moment sees all of it or nothing.
 
 -- Whether a sink with these types wants an event of this type. Not STRICT: only so does PostgreSQL put it in
 -- line, which a relay that asks for each event notices.

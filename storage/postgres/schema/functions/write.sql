@@ -1,4 +1,4 @@
--- What the persister calls, and what happens when it writes (docs/adr/0006-persister.md).
+-- What the persister calls, and what happens when it writes (docs/internals/design/postgresql.md).
 --
 -- A function that changes many rows is planned once, because planning for all partitions takes milliseconds. Its plan must look up
 -- each row by its key, however small the tables were then. PostgreSQL estimates a lookup as if it visited every partition, and
