@@ -310,7 +310,7 @@ class Sales(Case):
         # A whole file is the whole definition.
         whole = {k: got[k] for k in ("currency", "opens_at", "closes_at", "offers")}
         changes("--file", "-", stdin=json.dumps(whole), orders_per_user_max=1, units_per_user_max=0)
-        e(USAGE, "sale", "put", "m-1", "--remove-offer", "m-c", says="--offer")
+        e(USAGE, "sale", "put", "m-1", "--remove-offer", "m-c", says="--offer, or pause or close")
         e(USAGE, "sale", "put", "m-1", "--currency", "EUU", says="currency: ISO 4217 has no currency")
         e(USAGE, "sale", "put", "m-1", "--closes=-1h", says="close after it opens")
         # The same key again, after an answer that was lost.

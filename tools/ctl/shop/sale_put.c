@@ -296,6 +296,10 @@ static enum ctl_exit read_definition(const struct wish *w, json_t *document,
                     NULL);
         return CTL_USAGE;
     }
+    if (present != NULL && !catalogue && w->removed != NULL && !has(document, "offers")) {
+        return ctl_usage(w->ctl, "a sale needs at least one offer: add another with --offer, or "
+                                 "pause or close the sale");
+    }
     /* What a file lacks may be there under a misspelt name: then it is told below. */
     for (size_t i = 0; w->file == NULL && i < ARRAY_COUNT(needed); i++) {
         if ((!catalogue || needed[i].by_catalogues) && !has(document, needed[i].field)) {
