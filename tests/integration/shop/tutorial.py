@@ -17,6 +17,7 @@ import os
 import pathlib
 import re
 import subprocess
+import tempfile
 
 import harness
 from demo_cluster import DEMO, ENVIRONMENT, ctl, demo
@@ -156,6 +157,24 @@ def test_commands():
         check_checkout_settings(folder)
         run_steps(CATALOGUE, read_steps(CATALOGUE.read_text()), folder, ENTER_DEMO)
         run_steps(TUTORIAL, [stop], folder, ENTER_DEMO)
+
+
+def test_script_for_a_shops_tests():
+    """The shop's tests can order with the new key, their exit status is kept, and the cluster is deleted."""
+    section = (harness.ROOT / "docs/guides/ordering.md").read_text().partition("## Run holdfast in your automated tests")[2]
+    step, = read_steps(section)
+    cart = json.dumps({"sale_id": "shop", "user_id": "ann", "lines": [{"sku": "mug", "quantity": 1}]})
+    with tempfile.TemporaryDirectory() as folder:
+        pathlib.Path(folder, "ci").write_text(step.commands)
+        tests = pathlib.Path(folder, "run-your-tests")
+        tests.write_text(f"""#!/bin/sh -e
+            curl -fsS "$HOLDFAST_URL/v1/orders" -H "Authorization: Bearer $SHOP_KEY" -H 'Idempotency-Key: 1' --json '{cart}'
+            exit 42
+            """)
+        tests.chmod(0o755)
+        printed = run_on_terminal(f'TMPDIR=$PWD PATH="{BUILD}/tools/ctl:$PATH" sh ci || echo "status $?"', folder)
+        assert "pending_payment" in printed and printed.endswith("status 42\n"), printed
+        assert not list(pathlib.Path(folder).glob("*/holdfast/*")), printed
 
 
 def test_output_of_the_demo():
