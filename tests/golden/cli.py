@@ -18,6 +18,7 @@ import os
 import pathlib
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -38,7 +39,7 @@ FORMATS = ("json", "plain")
 INPUTS = HERE / "cli-feda2b08"
 STOCK_BETTER_S = 10  # engine/sales/stock_report.c
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{3})?Z"
-FIXED_TIME = r"(?:2020|21\d\d)-01-01T00:00:00(?:\.000)?Z"  # those that the script names
+FIXED_TIME = r"(?:2020|21\d\d|9999)-01-01T00:00:00(?:\.000)?Z"  # those that the script names, and the end of a catalogue
 ORDER_ID = r"\b0[0-9A-Z]{12}\b"
 NUMBER = r"-?\d+(?:\.\d+)?"
 PLACEHOLDERS = {"<time>": TIME, "<order>": ORDER_ID, "<digits>": NUMBER, "<export>": r"x\d+-\w+", "<text>": ".*"}  # in strings
@@ -126,6 +127,16 @@ class Run:
         programs.write_private(self.folder / "lost/node.ini", settings)
         programs.write_private(self.folder / "lost/ctl.ini", self.fill(cli_script.CTL.format(url=self.url)))
 
+    def start_recovered(self) -> None:
+        """Starts the node in $dir/lost. The cluster id that `recover` chose is `$recovered` from now on."""
+        self.names["recovered"] = json.loads((self.folder / "lost/recover.json").read_text())["cluster_id"]
+        self.spawn("holdfastd", "--config", str(self.folder / "lost/node.ini"), "--election-timeout", "10s")
+
+    def copy(self, source: str, target: str) -> None:
+        """Replaces a directory with a copy of another."""
+        shutil.rmtree(target, ignore_errors=True)
+        shutil.copytree(source, target)
+
     def restart(self, node: str) -> None:
         """Restarts the node that was started last."""
         self.processes.pop().stop()
@@ -145,6 +156,23 @@ class Run:
         self.wait("endpoint status", lambda nodes: any(n["role"] == "leader" for n in nodes) and all(
             n["ready"] and n["events_pending"] == 0 for n in nodes))
         self.wait("persist status", lambda status: status["connected"])
+
+    def expire(self, order: str) -> None:
+        """Waits until an order has expired."""
+        self.wait(f"order get {order}", lambda found: found["status"] == "expired")
+
+    def audited(self, user: str) -> None:
+        """Waits until PostgreSQL has an audit entry about a user. The leader copies these separately from the events."""
+        query = f"SELECT 1 FROM holdfast.audit_log WHERE '{user}' IN (about, user_id)"
+        assert wait_until(lambda: self.postgres.sql(query, self.url)), f"no audit entry about {user}"
+
+    def save_losses(self, path: str) -> None:
+        """Saves the list of losses, and names its keys, which differ between runs: `$row1`, `$row2`, ... and one `$deferred`."""
+        done = self.ctl("cluster", "resume", "--dry-run", "-o", "json")
+        assert done.returncode == 0, done
+        pathlib.Path(path).write_text(done.stdout)
+        for n, row in enumerate(json.loads(done.stdout), 1):
+            self.names["deferred" if row["deferred_steps"] else f"row{n}"] = row["key"]
 
     def signal(self, name: str) -> None:
         """Sends a signal to the node that was started last."""
@@ -238,7 +266,7 @@ def mask(value: object, name: str, varying: set[str]) -> object:
         prose = {"title"} if "code" in value else set()  # of a problem; a SKU's title is data
         return {key: mask(member, key, varying | prose) for key, member in value.items()}
     if isinstance(value, list):
-        return [mask(item, name, varying) for item in value]
+        return "<list>" if "*" + name in varying else [mask(item, name, varying) for item in value]
     if "?" + name in varying or (value is None and name in varying):
         return "<any>"
     if isinstance(value, bool):
@@ -279,6 +307,8 @@ def matches(old: object, new: object) -> bool:
     """Compares a recorded value that is neither an object nor a list."""
     if old == "<any>":
         return True
+    if old == "<list>":
+        return isinstance(new, list)
     if old in ("<number>", "<boolean>"):
         return type(new) in ((int, float) if old == "<number>" else (bool,))
     if isinstance(old, str) and isinstance(new, str):

@@ -33,7 +33,8 @@ backup_warning
 """.split()
 
 # The same for single commands: JSON members, and columns of `-o plain` counted from 1. `numbers` stands for every number.
-# A leading `?` also leaves the type open. They vary between runs, hosts or releases, or are text for people.
+# A leading `?` also leaves the type open, and a leading `*` the length and the items of a list.
+# They vary between runs, hosts or releases, or are text for people.
 VARYING = {
     "version": "version 2 3 4",
     "key add": "id sha256 key 3 4",
@@ -60,8 +61,9 @@ VARYING = {
     "shard list": "4 5",
     "shard move": "rows 3 4 5",
     "persist status": "3 4 6",
-    "persist adopt": "numbers description command",
-    "cluster resume": "description command 6 7",
+    "persist adopt": "numbers description command release_command key requires *arguments",
+    "cluster resume": "description command release_command key *arguments 6 7 8",
+    "cluster apply-losses": "description message *arguments 7 10",
     "backup verify": "numbers",
     "backup restore": "3 5 6",
     "recover": "cluster_id action 1 2",
@@ -92,7 +94,11 @@ orders-max = 7000
 idempotency-max = 8000
 segment-size = 8MiB
 """
-NAMES = {"cluster": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001", "restored": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f002"}
+NAMES = {
+    "cluster": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001",
+    "restored": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f002",
+    "last": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f003",
+}
 FILES = {
     "root.key": "5e" * 32 + "\n",
     "known-keys": "anna support 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n",
@@ -445,10 +451,138 @@ recover $dir/continuous --dir $dir/lost --dry-run # rows=first
 recover $dir/continuous --dir $dir/lost --yes
 """
 
+# What release 0.6.0 added, on the recovered cluster. That is restored again with many kinds of loss, and then rolled back.
+ADDED_IN_0_6_0 = f"""
+! start_recovered
+! ready
+cluster resume --yes
+
+sku put mug
+sku put cup
+sku adjust mug +50
+sku adjust cup +50
+sale put brief --currency EUR --offer cup=500 --payment-timeout 100ms --late-payment refund {OPEN}
+order place brief --user joe --line cup # =overdue
+order place brief --user kim --line cup # =returned
+
+sale put shop --catalogue --currency EUR
+sale put shop --offer mug=100
+sale put shop --reset catalogue
+order place shirts --user lea --line small --price small=1
+order place shop --user lea --line mug=2 --price mug=12.90 # =cart
+order replace $cart --line mug=2 --line cup
+order replace $cart --line mug=2 --line cup --price cup=500 # =bought
+order pay $bought --idempotency-key payment-5
+order exchange $bought --line mug=2 --line large --price large=400 # =swapped
+order place shop --user max --line mug # =unpriced
+order pay $unpriced --idempotency-key payment-6
+order get $swapped
+sale get shop
+user erase lea --yes
+sku count mug 49 --unshipped 1 --sold 2
+sku count mug 49 --unshipped 3 --sold 2
+
+! expire $overdue
+! expire $returned
+order pay $overdue --idempotency-key late-1
+order pay $overdue --accept-late --idempotency-key other
+order pay $overdue --accept-late
+order pay $returned --idempotency-key late-2
+payment returned late-2
+order pay $returned --accept-late
+
+sale put kitchen --currency EUR --offer mug=1000,max=9 --offer cup=500,max=9 {OPEN}
+order place kitchen --user ned --line mug=2 # =scratched
+order pay $scratched --idempotency-key payment-7
+order place kitchen --user oda --line mug # =reduced
+order pay $reduced --idempotency-key payment-8
+order refund $scratched --goodwill
+order refund $scratched --amount 3.00 --goodwill --reason scratch
+order refund $scratched --amount 2.00
+order refund $reduced --amount 1.00
+sale put kitchen --offer mug=900
+order refund $scratched --line mug
+order refund $scratched --line mug
+order exchange $reduced --line cup
+! settle
+order get $scratched
+order payments $scratched
+
+sale close shirts --yes
+sale put shirts --late-payment refund --reset buyer-exchange-until --closes 2119-01-01T00:00:00Z
+sale put shirts --late-payment accept_if_available
+sale list --phase paused,closed
+sale list --phase sometimes
+
+order place kitchen --user pat --line mug # =traded
+order pay $traded --idempotency-key payment-9
+order place kitchen --user quin --line mug # =unpaid
+order place kitchen --user ray --line mug # =dropped
+order place kitchen --user sue --line mug # =edited
+! settle
+snapshot save $dir/earlier
+denylist add vic --reason bots --until 2119-01-01T00:00:00Z --yes
+order pay $unpaid --idempotency-key payment-10
+order pay $unpaid --idempotency-key payment-11
+order cancel $dropped
+order set $edited --extra Delivery=490 --note gift
+order refund $overdue --amount 1.00 --goodwill --reason delay
+order refund $overdue --line cup
+order exchange $traded --line cup # =lost_exchange
+order place shop --user tim --line cup=2 --price cup=500 # =lost_cart
+order pay $lost_cart --idempotency-key payment-12
+sale put kitchen --offer cup=400
+sku adjust mug +5 --reason delivery
+eligibility revoke members ann
+! audited vic
+! settle
+! stop
+
+snapshot restore $dir/earlier --data-dir $dir/$last-1 --id 1 --member 1=$raft1/$node1 --cluster-id $last
+! start 1 10s $last
+! ready
+persist adopt $dir/earlier --cluster-id $last --yes
+! save_losses $dir/losses.json
+cluster resume --dry-run
+cluster apply-losses $dir/none.json
+cluster apply-losses $dir/losses.json
+cluster apply-losses $dir/losses.json --yes --cluster-key-file $dir/tom.credential
+cluster apply-losses $dir/losses.json --dry-run
+cluster apply-losses $dir/losses.json --deferred $deferred --yes
+order cancel $edited
+cluster apply-losses $dir/losses.json --yes
+sale put kitchen --offer cup=500
+cluster apply-losses $dir/losses.json --deferred $deferred --yes
+cluster apply-losses $dir/losses.json --release $unpaid --yes
+cluster apply-losses $dir/losses.json --release $lost_cart --yes
+cluster apply-losses $dir/losses.json --release $lost_cart --yes
+sku get mug
+sku get cup
+cluster resume --yes
+! settle
+! stop
+
+! copy $dir/$last-1 $dir/disk
+! start 1 10s $last
+! ready
+sku adjust mug +1
+! settle
+! stop
+! copy $dir/disk $dir/$last-1
+! start 1 10s $last
+! ready
+cluster resume --dry-run # until=4
+cluster resume --yes
+order place shop --user uma --line mug
+cluster apply-losses $dir/losses.json --yes
+cluster resume --overrule --yes
+"""
+
 # Each script begins with the one before it, so one run of the last serves all recordings.
 SCRIPTS = {
     "feda2b08": FEDA2B08,
     "3e526ac3": FEDA2B08 + ADDED_IN_3E526AC3,
     "230a38fc": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,
     "ebd44226": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,  # It added no command and no option.
+    "54a9d4f6": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0,
 }
