@@ -9,6 +9,7 @@ import concurrent.futures
 import itertools
 import pathlib
 import re
+import threading
 import time
 
 import harness
@@ -30,8 +31,10 @@ OPTIONS = ("--shards", "4", "--orders-max", str(ORDERS_MAX), "--users-max", "100
 GROWTH_MAX_MIB = 16
 
 
-def sell(shop):
+def sell(shop, has_caught_up):
     while shop.placed < 10 * ORDERS_MAX / THREADS:
+        if shop.placed >= 4.5 * ORDERS_MAX / THREADS:  # A node that is still installing a checkpoint has a false baseline.
+            assert has_caught_up.wait(300)
         skus = shop.random.sample(SKUS, shop.random.randint(1, 9))
         if shop.random.random() < 0.5:
             skus.append(shop.random.choice((SHARED, *POPULAR)))
@@ -100,7 +103,8 @@ def test_year():
                 yield [memory_mib(process) for process in (*(node.process for node in cluster.nodes), stage.gateway)]
 
         with concurrent.futures.ThreadPoolExecutor(THREADS + 1) as pool:
-            work = [pool.submit(sell, shop) for shop in shops]
+            has_caught_up = threading.Event()
+            work = [pool.submit(sell, shop, has_caught_up) for shop in shops]
             counting = pool.submit(count_while, stage, lambda: not all(w.done() for w in work))
             wait_for_carts(ORDERS_MAX // 2)
             first.release(hoard)
@@ -113,6 +117,8 @@ def test_year():
                           {"lines": [{"sku": SKUS[-1], "quantity": 1}], "restock": True}, "return")
             assert refund.status == 200, refund.body
             first.sold[SKUS[-1]] -= 1
+            cluster.wait("the restarted node", lambda: cluster.ctl_succeeds("endpoint", "health"), 300)
+            has_caught_up.set()
             early = list(sample_memory(5 * ORDERS_MAX, 6 * ORDERS_MAX))
             wait_for_carts(7 * ORDERS_MAX)
             cluster.ctl("user", "erase", "old-customer", "--postgres-url", url, "--yes", timeout=300)
