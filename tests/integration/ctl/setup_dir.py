@@ -254,6 +254,11 @@ class OneHost(Case):
         (self.dir / "node.ini").write_text("id = 1\n")
         self.refuses("configured manually", *ONE)
 
+    def test_certificate_for_localhost(self):
+        Authority(self.folder / "authority").issue(str(self.folder / "own.crt"), str(self.folder / "own.key"),
+                                                   names=["DNS:localhost"])
+        self.finish(*ONE, "--domain", "localhost", "--certificate", "own.crt,own.key")
+
     def test_certificates(self):
         authority = Authority(self.folder / "authority")
         for name, changes in (("good", {}), ("other", {}), ("expired", {"begins_in_s": -9 * DAY_S, "expires_in_s": -DAY_S})):

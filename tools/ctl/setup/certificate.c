@@ -95,7 +95,10 @@ static void generate(const struct setup *s, struct text *pem)
 
 static bool has_domain(const struct setup *s, X509 *certificate)
 {
+    /* The address parser has turned localhost into this address. */
+    bool is_local = strcmp(s->domain, "127.0.0.1") == 0;
     return X509_check_host(certificate, s->domain, 0, 0, NULL) == 1 ||
+           (is_local && X509_check_host(certificate, "localhost", 0, 0, NULL) == 1) ||
            X509_check_ip_asc(certificate, s->domain, 0) == 1;
 }
 
