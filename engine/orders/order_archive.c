@@ -2,6 +2,7 @@
  * order_recall.c brings such an order back. */
 #include "engine/orders/order_archive.h"
 
+#include "engine/orders/order.h"
 #include "engine/state/status.h"
 
 void recall_note_left(struct engine *e, uint64_t id)
@@ -31,6 +32,17 @@ enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r)
         return refuse_not_found(r, SUBJECT_PRUNED_ORDER);
     }
     return refuse_late_order(e, id, r);
+}
+
+bool order_is_archived(const struct engine *e, uint64_t order, struct reply *r)
+{
+    struct reply refusal = e->blank;
+    if (order == 0 || order_find(e, order) != 0 ||
+        refuse_order(e, order, &refusal) != RESULT_ARCHIVED) {
+        return false;
+    }
+    r->order = order;
+    return true;
 }
 
 enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r)

@@ -22,6 +22,8 @@ static inline bool can_exist(const struct engine *e, uint64_t id)
 enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r);
 /* The same for an order that waits until its late payment is returned: it comes back from the time of pruned ones, too. */
 enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply *r);
+/* Whether the order has left memory and can come back. If so, r names it. */
+bool order_is_archived(const struct engine *e, uint64_t order, struct reply *r);
 /* The state was restored, and its next batch has this index. The orders of the indexes in between are lost. */
 void orders_note_restore(struct engine *e, uint64_t index);
 /* An order without a key (order_has_key) leaves memory again. */

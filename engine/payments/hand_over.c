@@ -79,7 +79,7 @@ void hand_over_check_conflict(const struct engine *e, const struct intent *in, s
     }
     uint64_t id = in->archived != 0 ? in->archived : in->command.payment.order;
     struct reply recall = e->blank;
-    if (id != 0 && order_find(e, id) == 0 && refuse_order(e, id, &recall) == RESULT_ARCHIVED) {
+    if (order_is_archived(e, id, &recall)) {
         *r = recall;
         r->result = RESULT_ARCHIVED;
     }

@@ -255,17 +255,27 @@ static enum result check_and_apply(struct engine *e, const struct intent *in,
     return pay_reply(e, report->order, outcome.result, r);
 }
 
-/* The platform may have reported refunds without naming the order. They are recorded now. */
+/* The platform may have reported refunds without naming the order. They are recorded now. If it has also repeated the payment
+ * without the right order, after its answer had expired, this report corrects that one. */
 static enum result confirm_applied(struct engine *e, const struct report *report, struct reply *r)
 {
+    bool corrects = report->listed != 0 && !is_spent(e, report->listed) &&
+                    order_at(e, report->order)->status != ORDER_REFUND_DUE &&
+                    rule_in_force(e, RULE_OLD_PAYMENTS_STAY_MATCHED);
+    if (corrects && event_room(e) < 1) {
+        return RESULT_BACKLOG_FULL;
+    }
     if (report->refunded != 0) {
-        if (!event_room_for(e, 3) || !event_room_for_refund(e)) {
+        if (!event_room_for(e, corrects ? 4 : 3) || !event_room_for_refund(e)) {
             return RESULT_BACKLOG_FULL;
         }
         enum result result = payment_refund_paid(e, report->order, report->refunded, r);
         if (result_is_try_again(result)) {
             return result;
         }
+    }
+    if (corrects) {
+        returnable_correct(e, report->listed, order_at(e, report->order)->id);
     }
     return pay_reply(e, report->order, RESULT_OK, r);
 }

@@ -307,18 +307,6 @@ static enum result refund_listed(struct engine *e, const struct command *c, uint
     return result;
 }
 
-/* The order has left memory, and can come back. */
-static bool is_archived(const struct engine *e, uint64_t order, struct reply *r)
-{
-    struct reply refusal = e->blank;
-    if (order == 0 || order_find(e, order) != 0 ||
-        refuse_order(e, order, &refusal) != RESULT_ARCHIVED) {
-        return false;
-    }
-    r->order = order;
-    return true;
-}
-
 enum result payment_find_refunded(struct engine *e, const struct command *c,
                                   enum order_status status, struct refunded_money *out,
                                   struct reply *r)
@@ -338,7 +326,7 @@ enum result payment_find_refunded(struct engine *e, const struct command *c,
     if (order != 0 && order_at(e, order)->status != ORDER_REFUNDED) {
         return RESULT_OK;
     }
-    if (is_archived(e, named_order(e, c), r)) {
+    if (order_is_archived(e, named_order(e, c), r)) {
         return RESULT_ARCHIVED; /* it may be the one that the money pays now */
     }
     out->anew = find_paid_anew(e, c, status);

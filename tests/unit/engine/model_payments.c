@@ -573,12 +573,17 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     struct model_order *o = &m->orders[order];
     if (!timed_anew && o->payment.ptr != NULL && str_equal(o->payment, c->key)) {
         int64_t told_before = model_refunded_before(m, c); /* without the order */
-        if (told_before > 0 && !model_room_beside_margin(m, 3)) {
+        bool listed_again = known >= 0 && !spent && o->status != ORDER_REFUND_DUE && m->format >= 8;
+        if ((listed_again && model_room(m) < 1) ||
+            (told_before > 0 && !model_room_beside_margin(m, listed_again ? 4 : 3))) {
             return RESULT_BACKLOG_FULL;
         }
         enum result told = model_refund_paid(m, order, told_before, r);
         if (told == RESULT_BACKLOG_FULL || told == RESULT_ARCHIVED) {
             return told;
+        }
+        if (listed_again) {
+            return_correct(m, known, o->id);
         }
         model_order_reply(o, r);
         return RESULT_OK;
