@@ -120,6 +120,9 @@ size_t engine_find_user_orders(const struct engine *e, const struct order_filter
 /* The same for the orders with f->reference. */
 size_t engine_find_referring_orders(const struct engine *e, const struct order_filter *f,
                                     uint64_t *ids, size_t max);
+/* The order in memory that this payment has paid, in time or late, if it or an order from its exchanges has the reference.
+ * 0: none. */
+uint64_t engine_find_paid_order(const struct engine *e, struct str reference, struct str payment);
 
 /* How much an order matters to its buyer: one to be paid most, then one that is paid, then money to get back. */
 static inline unsigned order_weight(enum order_status s)

@@ -7,7 +7,9 @@
 #include "engine/views/order_find.h"
 
 #include "engine/event_queue.h"
+#include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
+#include "engine/payments/returnable.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
 #include "engine/state/derived.h"
@@ -183,6 +185,21 @@ size_t engine_find_referring_orders(const struct engine *e, const struct order_f
     }
     order_ids_sort(ids, count);
     return count;
+}
+
+uint64_t engine_find_paid_order(const struct engine *e, struct str reference, struct str payment)
+{
+    struct hash128 key = payment_key(e, payment);
+    uint32_t slot = order_find_reference(e, reference);
+    for (int i = 0; slot != 0 && i < ORDERS_LOOKED_MAX; i++) {
+        uint64_t paid_with = order_paid_with(e, slot);
+        uint32_t paid = paid_with != 0 ? order_find(e, paid_with) : slot;
+        if (paid != 0 && hash128_equal(key_of_order(e, paid), key)) {
+            return order_at(e, paid)->id;
+        }
+        slot = order_details_at(e, slot)->older;
+    }
+    return 0;
 }
 
 /* The first event of a later log entry than this one. */

@@ -10,8 +10,10 @@
  *
  * An order that an exchange created stands for the order that has the payment, so together they count once.
  *
- * The platform repeats what it has told, and meanwhile the buyer may have ordered more. Then the payment has paid another
- * order than the one that fits now: those with the reference that were paid are tried, newest first. */
+ * The platform repeats what it has told, and meanwhile the buyer may have ordered more. So the order that the payment has paid
+ * comes before all these rules, and the node names it with the list. A node of release 0.5.0 or earlier does not, and a
+ * concurrent report may pay after the read. Then the stored answer refuses the report, and the paid orders with the reference are
+ * tried, newest first. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include <stdio.h>
@@ -83,9 +85,20 @@ static const Holdfast__Orders *orders_in(const Holdfast__Response *r)
     return r->orders->filtered ? r->orders : NULL;
 }
 
-static void read_orders(struct exchange *x, exchange_response_cb done)
+static struct str payment_id(const struct command *c)
 {
+    if (c->kind == COMMAND_PAYMENT_REFUNDED) {
+        return c->payment_refunded.payment;
+    }
+    return c->kind == COMMAND_PAYMENT_PROGRESS ? c->payment_progress.payment : c->key;
+}
+
+static void read_orders(struct exchange *x, const struct command *c, exchange_response_cb done)
+{
+    char payment[KEY_SIZE_MAX + 1];
     Holdfast__List list = HOLDFAST__LIST__INIT;
+    CHECK(str_copy(payment, sizeof payment, payment_id(c)));
+    list.payment = payment;
     list.reference = x->refusal_memory;
     list.archive = true;
     list.limit = 100;
@@ -123,7 +136,7 @@ static void found_others(struct exchange *x, const Holdfast__Response *r)
 static void applied_or_other(struct exchange *x, const struct command *c, const struct reply *r)
 {
     if (r != NULL && r->result == RESULT_IDEMPOTENCY_KEY_REUSED) {
-        read_orders(x, found_others);
+        read_orders(x, c, found_others);
     } else {
         payment_applied(x, c, r);
     }
@@ -135,9 +148,12 @@ static void found(struct exchange *x, const Holdfast__Response *r)
 {
     struct command c;
     char text[KEY_SIZE_MAX + 1];
-    size_t count;
+    size_t count = 0;
     CHECK(command_decode(&c, x->command.bytes, x->command.size) == 0);
-    uint64_t order = choose(orders_in(r), c.kind, &count);
+    uint64_t order = r->orders->paid_order;
+    if (order == 0) {
+        order = choose(orders_in(r), c.kind, &count);
+    }
     if (c.kind == COMMAND_PAYMENT_REFUNDED) { /* without an order, the payment tells it */
         c.payment_refunded.order = order;
         payment_submit_refund(x, &c);
@@ -164,5 +180,5 @@ void payment_find_order(struct exchange *x, struct command *c, struct str refere
         return;
     }
     CHECK(str_copy(x->refusal_memory, sizeof x->refusal_memory, reference));
-    read_orders(x, found);
+    read_orders(x, c, found);
 }

@@ -55,6 +55,10 @@ const char *order_list_open(struct order_list *l, const Holdfast__List *request)
         return "sale, user: at most 64 bytes";
     } else if (f->reference.len > REFERENCE_SIZE_MAX) {
         return "reference: at most 64 bytes";
+    } else if (!str_copy(l->payment, sizeof l->payment, str_from(request->payment))) {
+        return "payment: at most 128 bytes";
+    } else if (l->payment[0] != '\0' && f->reference.len == 0) {
+        return "payment: requires a reference";
     } else if (!read_cursor(l, str_from(request->cursor))) {
         return "the cursor is not valid: start again without a cursor";
     }
@@ -174,6 +178,7 @@ struct archive_list order_list_question(const struct order_list *l, const struct
         .shards = engine_shards(e),
         .user_shard = l->filter.user.len > 0 ? shard_of_user(l->filter.user, engine_shards(e)) : 0,
         .persisted = l->persisted > needed ? l->persisted : needed,
+        .payment = str_from(l->payment),
     };
 }
 
@@ -283,6 +288,16 @@ bool order_list_page(const struct order_list *l, const struct engine *e,
     return !partial || page->count > 0;
 }
 
+static uint64_t find_paid_order(const struct order_list *l, const struct engine *e,
+                                const struct archive_answer *rows)
+{
+    if (l->payment[0] == '\0') {
+        return 0;
+    }
+    uint64_t id = engine_find_paid_order(e, l->filter.reference, str_from(l->payment));
+    return id == 0 && rows != NULL ? rows->paid_order : id;
+}
+
 bool order_list_answer(const struct order_list *l, const struct engine *e,
                        enum order_list_source source, const struct archive_answer *rows,
                        Holdfast__Response *response, struct arena *arena)
@@ -292,6 +307,7 @@ bool order_list_answer(const struct order_list *l, const struct engine *e,
         return false;
     }
     views_put_orders(p.orders, p.count, response, arena);
+    response->orders->paid_order = find_paid_order(l, e, rows);
     if (p.next != 0) {
         char *cursor = response->next_cursor = arena_alloc(arena, 1 + 2 * ID_TEXT + 1);
         cursor[0] = 'o';

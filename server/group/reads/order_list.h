@@ -32,6 +32,7 @@ enum order_list_source {
 struct order_list {
     struct order_filter filter; /* its texts are in `texts` */
     char texts[2 * ID_SIZE_MAX + REFERENCE_SIZE_MAX];
+    char payment[KEY_SIZE_MAX + 1]; /* whose order is asked for; empty: none */
     uint32_t limit;
     uint64_t before; /* the cursor's; 0: the page begins with the newest order */
     bool has_all;    /* ids has all that match in memory: the user's, or those with the reference */

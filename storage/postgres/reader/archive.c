@@ -252,11 +252,14 @@ void archive_list_orders(struct archive *a, const struct archive_list *list, arc
 {
     CHECK(list->filter->sale.len <= ID_SIZE_MAX && list->filter->user.len <= ID_SIZE_MAX &&
           list->filter->reference.len <= REFERENCE_SIZE_MAX);
-    const struct archive_question question = {.filter = *list->filter,
-                                              .limit = list->limit,
-                                              .with_consumed = list->with_consumed,
-                                              .shard = list->user_shard,
-                                              .persisted = list->persisted};
+    struct archive_question question = {.filter = *list->filter,
+                                        .limit = list->limit,
+                                        .with_consumed = list->with_consumed,
+                                        .shard = list->user_shard,
+                                        .persisted = list->persisted};
+    if (list->payment.len > 0) {
+        CHECK(str_copy(question.payment, sizeof question.payment, list->payment));
+    }
     if (list->filter->user.len > 0) {
         ask_shard(a, &question, list->user_shard, cb, ctx);
         return;

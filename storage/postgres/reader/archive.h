@@ -99,6 +99,7 @@ struct archive_answer {
     struct archive_entry *entries; /* of a history; then there are no orders */
     struct arena arena;            /* of the entries */
     uint64_t paid_with;            /* of HISTORY_MONEY: see struct order_view */
+    uint64_t paid_order;           /* of a list with a payment: see engine_find_paid_order */
     struct order_view orders[];
 };
 
@@ -127,6 +128,7 @@ struct archive_list {
     uint32_t user_shard; /* with filter->user */
     uint64_t persisted;
     bool with_consumed; /* see archive_get_order */
+    struct str payment; /* with filter->reference: asks for paid_order too; empty: does not */
 };
 void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,
                          void *ctx);

@@ -71,6 +71,9 @@ static struct archive_answer *merge(struct archive_answer **answers, size_t coun
         uint64_t from = answers[i]->complete_from, persisted = answers[i]->persisted;
         merged->persisted = persisted < merged->persisted ? persisted : merged->persisted;
         merged->complete_from = from > merged->complete_from ? from : merged->complete_from;
+        if (answers[i]->paid_order > merged->paid_order) {
+            merged->paid_order = answers[i]->paid_order;
+        }
     }
     size_t next;
     while (merged->count < limit && (next = find_newest(answers, taken, count)) < count &&

@@ -65,7 +65,7 @@ static void put_fields(const char *payment, const char *consumed, struct text *s
         }
     }
     text_appendf(sql, ", getdatabaseencoding() AS encoding, pg_backend_pid() AS pid");
-    text_appendf(sql, ", l.sku, l.quantity, l.unit_price FROM (SELECT 1) AS always");
+    text_appendf(sql, ", l.sku, l.quantity, l.unit_price");
 }
 /* Behind the join of the orders. OFFSET 0: once for each. */
 #define FIELDS_SQL " LEFT JOIN LATERAL (SELECT to_jsonb(o) AS fields OFFSET 0) x ON true"
@@ -79,6 +79,7 @@ static void put_order_query(const struct archive_question *q, const char *id, st
                  q->shard);
     put_fields("p.payment_id", q->with_consumed ? "c.units ->> l.sku" : "0", sql);
     text_appendf(sql,
+                 " FROM (SELECT 1) AS always"
                  " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %u) o"
                  " ON true" FIELDS_SQL
                  " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
@@ -222,6 +223,21 @@ static void put_page_rows(const struct archive_question *q, struct text *sql)
                  ORDER_PAGE_LINES_MAX + 1);
 }
 
+/* The column paid_order. Each OFFSET 0 makes the search begin at the index of payment IDs, so a new payment reads no order.
+ * An older schema has no paid_with. */
+static void put_paid_order(const struct archive_question *q, struct text *sql)
+{
+    text_appendf(sql, ", (SELECT max(p.order_id) FROM (SELECT order_id FROM holdfast.payments"
+                      " WHERE outcome IN ('paid', 'refund_due') AND payment_id = ");
+    sql_put_literal(sql, str_from(q->payment));
+    text_appendf(sql,
+                 " OFFSET 0) p WHERE EXISTS (SELECT FROM holdfast.orders r WHERE r.reference = ");
+    sql_put_literal(sql, q->filter.reference);
+    text_appendf(sql, " AND r.id >= p.order_id"
+                      " AND p.order_id IN (r.id, (to_jsonb(r) ->> 'paid_with')::bigint)"
+                      " OFFSET 0)) AS paid_order");
+}
+
 /* Orders are as old as their ids are low: the window is the last one when it ends before the time that is asked
  * for. */
 static void put_list_query(const struct archive_question *q, struct text *sql)
@@ -252,7 +268,10 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
     }
     text_appendf(sql, "),");
     put_fields("NULL", "o.consumed", sql);
-    text_appendf(sql, " LEFT JOIN (");
+    if (q->payment[0] != '\0') {
+        put_paid_order(q, sql);
+    }
+    text_appendf(sql, " FROM (SELECT 1) AS always LEFT JOIN (");
     put_page_rows(q, sql);
     text_appendf(sql,
                  ") o ON true, LATERAL (SELECT o.fields) x, LATERAL (SELECT (o.order_line).*) l"
@@ -485,6 +504,8 @@ struct archive_answer *archive_read_rows(const struct archive_question *q,
     a->shards = (uint32_t)number(rows, 0, COLUMN_SHARDS);
     a->shards_sum = number(rows, 0, COLUMN_SHARDS_SUM);
     a->persisted = a->shards == 0 ? UINT64_MAX : number(rows, 0, COLUMN_SEQUENCE);
+    int paid_order = PQfnumber(rows, "paid_order");
+    a->paid_order = paid_order >= 0 ? number(rows, 0, paid_order) : 0;
     char *at = (char *)&a->orders[count];
     bool sound = true;
     int sku = PQfnumber(rows, "sku");

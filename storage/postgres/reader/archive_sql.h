@@ -31,6 +31,7 @@ struct archive_question {
     uint64_t persisted;     /* the database must have the events up to here */
     bool is_one_of_several; /* servers: shards may come and go */
     char texts[2 * ID_SIZE_MAX + REFERENCE_SIZE_MAX]; /* of the filter */
+    char payment[KEY_SIZE_MAX + 1];                   /* see struct archive_list */
     struct archive_history history;                   /* not HISTORY_NONE: this is the question */
 };
 

@@ -119,6 +119,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(list_orders, engine_list_orders(e, a->id, a->user, &cursor, out.orders, PAGE)) \
     VALUE(find_user_orders, engine_find_user_orders(e, &a->filter, out.ids, PAGE)) \
     VALUE(find_referring_orders, engine_find_referring_orders(e, &a->filter, out.ids, PAGE)) \
+    VALUE(find_paid_order, engine_find_paid_order(e, a->filter.reference, a->id)) \
     VALUE(find_holders, engine_find_holders(e, a->id, &a->filter, out.ids, PAGE)) \
     VALUE(find_fresh_orders, engine_find_fresh_orders(e, &a->filter, engine_events_acked(e, 0), out.ids, PAGE, &counted, &cursor)) \
     VALUE(get_event_stamp, engine_get_event_stamp(e, engine_events_first(e), &out.stamp)) \

@@ -87,5 +87,8 @@ test('shop-system', find_program('python3'), args: [files('shop_system.py'), mes
 test('replacement-payments', find_program('python3'), args: [files('replacement_payments.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+test('reference-payments', find_program('python3'), args: [files('reference_payments.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 test('fair-rules', find_program('python3'), args: [files('fair_rules.py'), meson.project_build_root()],
   depends: [format_5, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)

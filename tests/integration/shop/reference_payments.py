@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""Events that name a reference stay with the order that their payment paid, after the stored response has expired.
+
+Usage: reference_payments.py BUILD [NAME …]
+"""
+import itertools
+
+import harness
+from clients.demo_shop import audit, http, report, to_return
+from demo_cluster import DEMO, ctl, demo
+from processes import wait
+
+NAMES = (f"n{number}" for number in itertools.count())
+PAGE = 100  # the orders with a reference that the gateway reads
+PATIENCE_S = 120
+
+
+def place(user, reference):
+    body = {"sale_id": "shop", "user_id": user, "reference": reference,
+            "lines": [{"sku": "mug", "quantity": 1, "unit_price": 1000}]}
+    return http("POST", "/v1/orders", body, key=next(NAMES), status=201)["order_id"]
+
+
+def expect(kind, payment, reference, outcome, order):
+    answer = report(next(NAMES), None, payment, type=f"payment.{kind}", reference=reference, refunded_amount=1000)
+    assert (answer["outcome"], answer.get("order_id")) == (outcome, order), (kind, payment, order, answer)
+
+
+def buy(user, reference):
+    """The payment has the ID of its order."""
+    order = place(user, reference)
+    expect("succeeded", order, reference, "paid", order)
+    return order
+
+
+def buy_six(user):
+    """One order for each check, because a check recalls its order. The reference is the user ID.
+
+    The last order is exchanged, and only its successor keeps the reference."""
+    orders = [buy(user, user) for _ in range(6)]
+    cup = {"sku": "cup", "quantity": 1, "unit_price": 1000}
+    http("POST", f"/v1/orders/{orders[-1]}/exchange", {"lines": [cup]}, key=next(NAMES), status=201)
+    http("PATCH", f"/v1/orders/{orders[-1]}", {"reference": None})
+    return orders
+
+
+def check_events(reference, orders):
+    alone, repeated, pending, failed, refunded, exchanged = orders
+    expect("succeeded", alone, reference, "paid", alone)
+    newer = place(next(NAMES), reference)
+    expect("succeeded", repeated, reference, "paid", repeated)
+    expect("pending", pending, reference, "ignored", pending)
+    expect("failed", failed, reference, "ignored", failed)
+    expect("refunded", refunded, reference, "refunded", refunded)
+    expect("succeeded", exchanged, reference, "paid", exchanged)
+    expect("succeeded", reference.ljust(255, "'"), reference, "paid", newer)
+    assert not to_return()
+
+
+def test_orders_in_memory():
+    """It runs first, because PostgreSQL is not asked until an order has left memory."""
+    orders = buy_six("ann")
+    successor = http("GET", f"/v1/orders/{orders[-1]}")["replaced_by"]
+
+    def adjust_stock():
+        ctl("sku", "adjust", "mug", "+1", "--idempotency-key", "after-the-payments")
+        return ctl("sku", "get", "mug")["available"]
+
+    def keys_have_expired():
+        for order in *orders, successor:  # A change keeps the order in memory.
+            http("PATCH", f"/v1/orders/{order}", {"note": next(NAMES)})
+        return adjust_stock() > available
+
+    available = adjust_stock()
+    wait("the stored responses expire", keys_have_expired, PATIENCE_S, 0.1)
+    check_events("ann", orders)
+
+
+def test_archived_orders():
+    orders, oldest, reused = buy_six("bob"), buy("bob", "regular"), buy("bob", "first")
+    for _ in range(PAGE):
+        place("cho", "regular")
+    wait("the orders leave memory", lambda: DEMO.ctl_succeeds("user", "erase", "bob", "--dry-run"), PATIENCE_S, 0.1)
+    check_events("bob", orders)
+    expect("succeeded", oldest, "regular", "paid", oldest)
+    other = place("bob", "second")
+    expect("succeeded", reused, "second", "paid", other)  # With another reference, the ID is that of a new payment.
+    audit()
+
+
+if __name__ == "__main__":
+    with demo("--nodes", "1", node_options=["idempotency-retention = 2s"]):
+        for sku in "mug", "cup":
+            ctl("sku", "put", sku)
+            ctl("sku", "adjust", sku, "+1000")
+        ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR", "--pending-payment-timeout", "1d")
+        harness.run_tests(globals())
