@@ -5,6 +5,7 @@ Usage: restore_apply.py BUILD [CLASS | CLASS.test_name]...
 The classes Applied and Interrupted run the scenarios of restore_losses.py with this command in place of the shell.
 """
 import fcntl
+import hashlib
 import json
 import pathlib
 import resource
@@ -154,6 +155,21 @@ class Applied(restore_losses.Losses):
         self.assertIn("selling has resumed", self.apply([left_out], status=FAILURE)[0]["message"])
         self.assertEqual(self.stock(), stock)
         self.cluster.ctl("audit", *self.postgres)
+
+    def test_a_run_ends_between_missing_and_oversold_units(self):
+        self.sale({"A": 5})
+        self.cluster.ctl("sale", "put", "S", "--offer=A=250,max=9,oversell=9")
+        self.bought("a", "A", 3)
+        self.save()
+        self.bought("b", "A", 4)
+        self.cluster.ctl("sku", "write-off", "A", "1", "--yes")
+        self.wait_persisted()
+        index = self.database.sql("SELECT max(log_index) FROM holdfast.outbox")
+        self.restore()
+        key = f"restore-{index}-hold-missing-{hashlib.blake2b(b'A', digest_size=16).hexdigest()[:16]}"
+        self.cluster.ctl("sku", "write-off", "A", "3", "--yes", "--idempotency-key", key)  # the first of the two commands
+        self.assertEqual([row["details"] for row in self.adopt()["losses"] if row["kind"] == "stock"],
+                         [{"units": 5, "oversold": 2, "missing": 1}])
 
     def test_rows_that_must_wait_in_format_7(self):
         """A clearing waits for its refunds, a draw for the end of the hold, and what follows a shortfall for a decision."""

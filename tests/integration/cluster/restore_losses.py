@@ -541,12 +541,74 @@ class Losses(unittest.TestCase):
         self.pay(self.order("b"))
         self.cluster.ctl("sku", "write-off", "A", "1", "--reason", "broken", "--yes")
         self.repeat(self.lose()[1])
-        self.assertEqual([row["details"] for row in self.resume() if row["kind"] == "stock"], [{"units": 2, "oversold": 1}])
+        self.assertEqual([row["details"] for row in self.resume() if row["kind"] == "stock"], [{"units": 2, "missing": 1}])
         self.cluster.ctl("order", "refund", first)
         self.cluster.ctl("sku", "adjust", "A", "+1")
         self.wait_persisted()
         self.cluster.ctl("sku", "count", "A", "2")
         self.assertEqual(self.sellable("shop"), 1)
+
+    def test_units_that_were_missing_are_missing_again(self):
+        """Each SKU has 10 units, of which a restored order has bought 6. Those named pre-* can be oversold."""
+        stories = {  # before the backup, after it, and the available and missing units at the end
+            "A": ("", "buy 1, break 6", (0, 3)),
+            "delivered": ("", "buy 1, break 6, deliver 2", (0, 1)),
+            "refunded": ("", "buy 1, break 6, refund 2", (0, 1)),
+            "refunded-more": ("", "buy 1, break 4, refund 3", (0, 0)),
+            "resold": ("reserve 1", "break 5, refund 2, cancel 1, buy 1", (0, 0)),
+            "old": ("break 6", "deliver 3, buy 1, break 3", (0, 3)),
+            "old-resold": ("reserve 1, break 5", "refund 2, cancel 1, buy 1", (0, 0)),
+            "pre-first": ("", "buy 6, break 3", (-2, 3)),
+            "pre-last": ("", "break 9, buy 4", (-4, 5)),
+            "pre-delivered": ("", "break 7, buy 4, deliver 5", (-2, 0)),
+            "pre-cancelled": ("reserve 2", "break 5, buy 4, cancel 2", (-4, 1)),
+            "pre-refunded": ("break 6", "buy 4, refund 2, deliver 1", (-3, 0)),
+            "pre-late": ("", "refund_late 1, buy 6", (-2, 0)),
+            "pre-old": ("break 5", "buy 2, break 2", (-2, 3))}
+        reserved = {}
+
+        def ctl(*arguments):
+            return self.cluster.ctl_json(*arguments)
+        self.sale(dict.fromkeys(stories, 10))
+        ctl("sale", "put", "S", *(f"--offer={sku}=250,max=9,oversell=9" for sku in stories if sku.startswith("pre-")))
+        ctl("sale", "put", "L", "--currency=EUR", "--opens=-1h", "--closes=+1d", "--offer=pre-late=250", "--payment-timeout=1s",
+            "--late-payment=refund")
+        late = self.order("late", "L", "pre-late")
+        paid = {sku: self.bought(sku, sku, 6) for sku in stories}
+
+        def refund_late(sku, units):
+            self.cluster.wait("the expiry", lambda: self.status(late) == "expired")
+            self.pay(late)
+            ctl("order", "refund", late)
+        actions = {"buy": lambda sku, units: self.bought(f"lost-{sku}", sku, units),
+                   "reserve": lambda sku, units: reserved.update({sku: self.order(f"unpaid-{sku}", "S", sku, units)}),
+                   "cancel": lambda sku, units: ctl("order", "cancel", reserved[sku]),
+                   "refund_late": refund_late,
+                   "refund": lambda sku, units: ctl("order", "refund", paid[sku], f"--line={sku}={units}"),
+                   "break": lambda sku, units: ctl("sku", "write-off", sku, str(units), "--yes"),
+                   "deliver": lambda sku, units: ctl("sku", "adjust", sku, f"+{units}")}
+
+        def play(part):
+            for sku, story in stories.items():
+                for action, units in re.findall(r"(\w+) (\d+)", story[part]):
+                    actions[action](sku, int(units))
+
+        def check():
+            self.assertEqual({sku["id"]: (sku["available"], sku["missing"]) for sku in ctl("sku", "list")},
+                             {sku: story[2] for sku, story in stories.items()})
+        play(0)
+        self.save()
+        play(1)
+        check()
+        self.repeat(self.lose()[1])
+        check()
+        self.resume()  # settles the losses a second time
+        check()
+        self.assertEqual((len(ctl("sku", "missing", "A")), ctl("sku", "get", "A")["oversell_allowance"]), (1, 0))
+        actions["refund"]("A", 3)
+        actions["deliver"]("A", 10)
+        self.assertEqual(self.sellable(), 10)
+        self.cluster.ctl("audit", "--wait", "60s", *self.postgres)
 
     def test_a_delivery_and_a_count_after_two_losses_of_preorders(self):
         self.open_preorders(1)

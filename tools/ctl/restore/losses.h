@@ -188,6 +188,8 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
 void losses_list_webhook(struct losses *l, const json_t *entry);
 /* Repeats the revocation or lists the grant that is the last event of an eligibility. */
 enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const json_t *event);
+/* Returns a new object with the units of each SKU that must be missing before the listed commands run. Needs l->returned. */
+json_t *losses_count_missing(const struct losses *l);
 /* Corrects the rows of the newest lost orders whose units could not be taken off sale. */
 void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */

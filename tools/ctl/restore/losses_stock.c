@@ -8,7 +8,8 @@
  * A catalogue can lose orders for tens of thousands of SKUs, so each step sends the commands of many SKUs together.
  *
  * Failure modes: before data format 8, a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are
- * then paused, and their rows lower the oversell allowances (losses_changes.c). */
+ * then paused, and their rows lower the oversell allowances (losses_changes.c). A SKU with both missing and oversold units needs two
+ * commands. If a run ends between them, and staff change that SKU's stock before the next run, the SKU must be counted. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -33,6 +34,7 @@ _Static_assert(HELD_BACK_INDEX_MIN <= RESTORE_INDEX_GAP && HELD_BACK_TERM_MIN <=
 struct sku_loss {
     const char *id;
     int64_t sum, held;
+    int64_t missing;            /* see losses_count_missing */
     Holdfast__Response *before; /* NULL: the cluster lacks the SKU */
     struct command command;     /* of the current step; without a key, there is none */
     char key[KEY_SIZE_MAX + 1], reason[REASON_SIZE_MAX + 1];
@@ -88,12 +90,17 @@ static bool oversells(const struct losses *l, const struct sku_loss *s, int64_t 
 
 /* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
  * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
+static bool can_write_off(const struct losses *l, const struct sku_loss *s, int64_t units)
+{
+    return l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
+           losses_number(l->returned, s->id) == 0 && !oversells(l, s, units);
+}
+
 static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t units,
-                            const char *step)
+                            const char *step, bool is_write_off)
 {
     struct command *c = begin_command(l, s, step);
-    if (l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
-        losses_number(l->returned, s->id) == 0 && !oversells(l, s, units)) {
+    if (is_write_off) {
         c->kind = COMMAND_STOCK_WRITE_OFF;
         c->stock_write_off.sku = str_from(s->id);
         c->stock_write_off.reason = STR_LITERAL(REASON);
@@ -123,7 +130,7 @@ static enum ctl_exit take_part(struct losses *l, struct sku_loss *s, int64_t *le
     if (s->reply.result != RESULT_INSUFFICIENT_STOCK || most <= 0) {
         return CTL_OK;
     }
-    prepare_removal(l, s, most, "hold-part");
+    prepare_removal(l, s, most, "hold-part", can_write_off(l, s, most));
     enum ctl_exit rv = losses_submit(l, &s->command, &s->reply);
     rv = rv == CTL_OK ? recall_reply(l, s) : rv;
     *left -= s->reply.result == RESULT_OK ? most : 0;
@@ -187,15 +194,85 @@ static enum ctl_exit record_held_back(struct losses *l, struct sku_loss *skus, s
     return rv;
 }
 
-static enum ctl_exit take_off_sale(struct losses *l, struct sku_loss *skus, size_t count)
+/* Returns the write-off after which s->missing units are missing, as far as the SKU has received them. */
+static int64_t size_write_off(const struct sku_loss *s)
 {
-    for (struct sku_loss *s = skus; s < skus + count; s++) {
-        s->command.key = STR_LITERAL("");
-        if (s->before != NULL && s->sum < 0) {
-            prepare_removal(l, s, -s->sum, "hold");
+    const Holdfast__Sku *sku = s->before->skus->items[0];
+    if (s->missing <= sku->missing) {
+        return 0;
+    }
+    int64_t units = s->missing - sku->missing + (sku->available > 0 ? sku->available : 0);
+    return units < sku->received ? units : sku->received;
+}
+
+static const json_t *find_first_entry(const struct losses *l, const char *sku)
+{
+    for (size_t i = 0; i < json_array_size(l->stock_changes); i++) {
+        const json_t *entry = json_array_get(l->stock_changes, i);
+        if (strcmp(losses_text(entry, "sku"), sku) == 0) {
+            return entry;
         }
     }
-    enum ctl_exit rv = submit_together(l, skus, count);
+    return NULL;
+}
+
+static enum ctl_exit has_step_run(struct losses *l, const struct sku_loss *s, const char *step,
+                                  bool *has_run)
+{
+    Holdfast__GetPlaced body = HOLDFAST__GET_PLACED__INIT;
+    Holdfast__Response *response;
+    body.scope = ctl_lend(CTL_SCOPE);
+    body.key = ctl_lend(losses_key(l, step, s->id));
+    body.of_count = true; /* which finds the key of any command */
+    enum ctl_exit rv = ctl_find(l->ctl, ASK(GET_PLACED, &body, CLIENT_TARGET_LEADER), &response);
+    *has_run = response != NULL;
+    ctl_free(response);
+    return rv;
+}
+
+/* Writes off the part of the *left units that is not oversold, and subtracts it. This comes first, because a write-off
+ * cannot take `received` below zero. */
+static enum ctl_exit write_off_part(struct losses *l, struct sku_loss *s, int64_t *left)
+{
+    const json_t *first = find_first_entry(l, s->id);
+    bool is_settled = false, has_run = false;
+    enum ctl_exit rv = has_step_run(l, s, "hold", &is_settled);
+    rv = rv == CTL_OK ? has_step_run(l, s, "hold-missing", &has_run) : rv;
+    if (rv != CTL_OK || is_settled || first == NULL) {
+        return rv;
+    }
+    int64_t in_backup = losses_number(first, "received") - losses_number(first, "change");
+    int64_t units = has_run ? in_backup - s->before->skus->items[0]->received : size_write_off(s);
+    if (units <= 0 || units >= *left) {
+        return CTL_OK;
+    }
+    prepare_removal(l, s, units, "hold-missing", true);
+    rv = losses_submit(l, &s->command, &s->reply);
+    *left -= rv == CTL_OK && is_done(&s->reply) ? units : 0;
+    return rv;
+}
+
+/* Prepares the command that takes the SKU's negative sum off sale. Units that were missing become missing again. */
+static enum ctl_exit prepare_hold(struct losses *l, struct sku_loss *s)
+{
+    int64_t left = -s->sum;
+    bool has_missing = s->missing > 0 && format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS);
+    bool is_write_off = can_write_off(l, s, left) || (has_missing && size_write_off(s) >= left);
+    enum ctl_exit rv = has_missing && !is_write_off ? write_off_part(l, s, &left) : CTL_OK;
+    prepare_removal(l, s, left, "hold", is_write_off);
+    return rv;
+}
+
+static enum ctl_exit take_off_sale(struct losses *l, struct sku_loss *skus, size_t count)
+{
+    enum ctl_exit rv = CTL_OK;
+    for (struct sku_loss *s = skus; rv == CTL_OK && s < skus + count; s++) {
+        s->command.key = STR_LITERAL("");
+        if (s->before != NULL && s->sum < 0) {
+            rv = prepare_hold(l, s);
+        }
+    }
+    rv = rv == CTL_OK ? submit_together(l, skus, count) : rv;
     for (size_t i = 0; rv == CTL_OK && i < count; i++) {
         rv = recall_reply(l, &skus[i]);
     }
@@ -294,6 +371,7 @@ static enum ctl_exit settle_skus(struct losses *l)
 {
     struct sku_loss *skus = check_calloc(WINDOW_SKUS, sizeof skus[0]);
     enum ctl_exit rv = CTL_OK;
+    json_t *missing = losses_count_missing(l);
     void *next = json_object_iter(l->units);
     while (rv == CTL_OK && next != NULL) {
         size_t count = 0;
@@ -302,6 +380,7 @@ static enum ctl_exit settle_skus(struct losses *l)
             skus[count++] =
                 (struct sku_loss){.id = id,
                                   .sum = losses_number(l->units, id),
+                                  .missing = losses_number(missing, id),
                                   .held = l->format > 1 ? losses_number(l->held_back, id) : 0};
         }
         rv = record_held_back(l, skus, count);
@@ -311,6 +390,7 @@ static enum ctl_exit settle_skus(struct losses *l)
             ctl_free(skus[i].before);
         }
     }
+    json_decref(missing);
     free(skus);
     return rv;
 }
