@@ -2,6 +2,7 @@
 ctl_lib = static_library('ctl',
   'postgres/adopt.c',
   'restore/apply.c',
+  'restore/apply_exchange.c',
   'restore/apply_journal.c',
   'restore/apply_list.c',
   'restore/apply_run.c',

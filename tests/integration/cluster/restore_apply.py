@@ -171,6 +171,49 @@ class Applied(restore_losses.Losses):
         self.assertEqual([row["details"] for row in self.adopt()["losses"] if row["kind"] == "stock"],
                          [{"units": 5, "oversold": 2, "missing": 1}])
 
+    def test_an_exchange_records_no_wrong_refund(self):
+        def ctl(*arguments):
+            return self.cluster.ctl_json(*arguments)
+        self.sale({"A": 4, "B": 1, "cheap": 4})
+        orders = early, reported, chained, late = [self.bought(user, "A") for user in "abcd"]
+        self.report("refunded", late, refunded_amount=200, as_of=self.cluster.node(1).status()["time"])
+        self.save()
+        ctl("order", "refund", early, "--amount", "60", "--goodwill")
+        for order in early, reported:
+            self.exchange(order, "--line", "cheap")
+        between = self.exchange(chained, "--line", "B")
+        ctl("sale", "put", "S", "--offer", "cheap=150", "--offer", "B=240")
+        self.exchange(between, "--line", "cheap")
+        self.report("refunded", late, refunded_amount=0, as_of=self.cluster.node(1).status()["time"])
+        self.exchange(late, "--line", "cheap")
+
+        def refunds():
+            return [ctl("order", "get", order)["refunded_amount"] for order in orders]
+        self.assertEqual(refunds(), [110, 50, 100, 100])
+        stock, losses = self.lose()
+        keys = {row["details"]["replaces"]: row["key"] for row in losses if row["kind"] == "exchange"}
+
+        def repeat(order, *offers, blocked_by=None):
+            ctl("sale", "put", "S", *(f"--offer={offer}" for offer in offers))
+            report, = self.apply(losses, "--deferred", keys[order], status=FAILURE if blocked_by else OK)
+            self.assertEqual((report["result"], self.stock()), ("blocked" if blocked_by else "applied", stock))
+            if blocked_by:
+                self.assertIn(blocked_by, report["message"])
+        self.apply(losses)  # the reversed refund of `late` does not block its exchange
+        ctl("payment", "refunded", f"pay-{reported}", "--order", reported, "--total", "50", "--currency", "EUR", "--as-of", "now")
+        repeat(reported, "cheap=200", blocked_by="recorded twice")
+        repeat(reported, "cheap=250")
+        for wrong in "cheap=150", "cheap=250":
+            repeat(early, wrong, blocked_by="cheap cost 200")
+        repeat(early, "cheap=200")
+        repeat(chained, "B=240", blocked_by="B cost 250")
+        repeat(chained, "B=250")
+        repeat(between, "B=240", blocked_by="cheap cost 150")
+        repeat(between, "cheap=150")
+        self.journal.unlink()  # the cluster recognizes the steps
+        self.apply(losses)
+        self.assertEqual((refunds(), self.stock()), ([110, 50, 100, 100], stock))
+
     def test_rows_that_must_wait_in_format_7(self):
         """A clearing waits for its refunds, a draw for the end of the hold, and what follows a shortfall for a decision."""
         ctl = self.cluster.ctl

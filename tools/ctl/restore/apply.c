@@ -158,11 +158,13 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
                             const json_t *planned)
 {
     const json_t *required = json_object_get(job->row, "requires");
+    bool is_next = true; /* no required row will still change its order or sale */
     for (size_t i = 0; i < json_array_size(required); i++) {
         const char *key = json_string_value(json_array_get(required, i));
         if (!is_met(a, planned, key)) {
             return json_sprintf("it requires row %s, which has not been applied", key);
         }
+        is_next = is_next && apply_is_done(&a->journal, key);
     }
     if (has_steps(job->row, "steps") && job->steps != json_object_get(job->row, "steps") &&
         !is_met(a, planned, losses_text(job->row, "key"))) {
@@ -181,6 +183,10 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
     if (releases_units && !a->is_on_hold && !apply_has_begun(&a->journal, job->name)) {
         return json_string("selling has resumed, so a buyer could take the units of this exchange; "
                            "see docs/reference/restore-losses.md#if-you-have-already-resumed");
+    }
+    if (is_next && strcmp(losses_text(job->row, "kind"), "exchange") == 0 &&
+        !apply_has_begun(&a->journal, job->name)) {
+        return apply_check_exchange(a->ctl, &a->journal, a->rows, job);
     }
     return NULL;
 }

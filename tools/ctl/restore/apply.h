@@ -59,4 +59,10 @@ bool apply_has_begun(const struct apply_journal *j, const char *name);
 enum apply_outcome apply_run_job(const struct ctl *ctl, struct apply_journal *j,
                                  const struct apply_job *job);
 
+/* ---- apply_exchange.c ---- */
+
+/* Returns a new string that says why the job's exchange would record a wrong refund if it ran now, or NULL. */
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *rows,
+                             const struct apply_job *job);
+
 #endif

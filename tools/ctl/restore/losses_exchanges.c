@@ -337,6 +337,8 @@ static bool list_exchange(struct losses *l, const json_t *placed, const json_t *
         withhold_command(row, "prices_changed", text_cstring(&t));
     }
     set_exchange_change(row, &x);
+    losses_add_details(row, "{s:O?}", "refunded_total",
+                       json_object_get(difference, "refunded_amount"));
     text_close(&t);
     json_decref(x.taken);
     json_decref(x.prices);
