@@ -122,6 +122,8 @@ class Losses(unittest.TestCase):
         documented = " ".join(line for line in FIELDS.splitlines() if f"`{row['change']}`" in line.partition(" | ")[0])
         for name in (row["change"], row["kind"], *row["details"]):
             self.assertIn(f"`{name}`", documented, row)
+        if row["change"] == "order.texts":
+            self.assertNotIn("", row["details"].values())  # an absent text is null
         for name in filter(None, (*row, *row["tasks"], row["obstacle"])):
             self.assertTrue(f"`{name}`" in FIELDS, name)
         for text, steps in ("command", "steps"), ("release_command", "release_steps"), ("description", "deferred_steps"):

@@ -163,8 +163,9 @@ static void list_texts(struct losses *l, const struct exchange *x)
     json_t *row =
         losses_add(l, "order_change", x->new_id, LOSS_MANUAL, "the reference or note was changed");
     const json_t *last = losses_last_event(l, x->new_id);
-    losses_set_change(row, "order.texts", "{s:s, s:s}", "reference", losses_text(last, "reference"),
-                      "note", losses_text(last, "note"));
+    losses_set_change(row, "order.texts", "{s:o, s:o}", "reference",
+                      ctl_text_or_null(losses_text(last, "reference")), "note",
+                      ctl_text_or_null(losses_text(last, "note")));
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
         const char *name = order_text_rules[i].name;
         if (needs_text(l, x, name)) {

@@ -95,7 +95,8 @@ static void list_texts(struct losses *l, const char *id, const json_t *event,
     if (strcmp(reference, order->reference) != 0 || strcmp(note, order->note) != 0) {
         json_t *row =
             losses_add(l, "order_change", id, LOSS_MANUAL, "the reference or note was changed");
-        losses_set_change(row, "order.texts", "{s:s, s:s}", "reference", reference, "note", note);
+        losses_set_change(row, "order.texts", "{s:o, s:o}", "reference",
+                          ctl_text_or_null(reference), "note", ctl_text_or_null(note));
         losses_add_command(row, "command", "order set %s --reference=%s", id,
                            shell_word(reference));
         if (strcmp(note, order->note) != 0) {
