@@ -9,10 +9,9 @@
 
 /* Each member is an object by SKU. */
 struct tally {
-    json_t *entries; /* the last lost ledger entry that is not a refund */
-    json_t *back;    /* the units that orders gave back after that entry */
-    json_t *
-        cancelled; /* the units that were refunded without restocking, and did not leave the stock */
+    json_t *entries;   /* the last lost ledger entry that is not a refund */
+    json_t *back;      /* the units that orders gave back after that entry */
+    json_t *cancelled; /* the missing units that refunds without restocking have cancelled */
 };
 
 static void count_cancelled(const struct losses *l, struct tally *t, const char *order,
