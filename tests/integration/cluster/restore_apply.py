@@ -203,16 +203,40 @@ class Applied(restore_losses.Losses):
         ctl("payment", "refunded", f"pay-{reported}", "--order", reported, "--total", "50", "--currency", "EUR", "--as-of", "now")
         repeat(reported, "cheap=200", blocked_by="recorded twice")
         repeat(reported, "cheap=250")
-        for wrong in "cheap=150", "cheap=250":
-            repeat(early, wrong, blocked_by="cheap cost 200")
+        repeat(early, "cheap=150", blocked_by="100 minor units instead of 50")
+        repeat(early, "cheap=250", blocked_by="0 minor units instead of 50")
         repeat(early, "cheap=200")
-        repeat(chained, "B=240", blocked_by="B cost 250")
+        repeat(chained, "B=240", blocked_by="10 minor units instead of 0")
         repeat(chained, "B=250")
-        repeat(between, "B=240", blocked_by="cheap cost 150")
+        repeat(between, "B=240", blocked_by="50 minor units instead of 100")
         repeat(between, "cheap=150")
         self.journal.unlink()  # the cluster recognizes the steps
         self.apply(losses)
         self.assertEqual((refunds(), self.stock()), ([110, 50, 100, 100], stock))
+
+    def test_a_price_that_is_set_for_one_exchange_spoils_no_other(self):
+        def ctl(*arguments):
+            return self.cluster.ctl_json(*arguments)
+
+        def apply_at(*offers, status=FAILURE):
+            """Returns the refunded amounts afterwards."""
+            ctl("sale", "put", "S", *(f"--offer={offer}" for offer in offers))
+            self.apply(losses, status=status)
+            return [ctl("order", "get", order)["refunded_amount"] for order in orders]
+        self.sale(dict.fromkeys("ABCD", 9))
+        ctl("sale", "put", "S", "--offer=B=200", "--offer=C=200", "--offer=D=150")
+        orders = swapped, reduced, unreported = [self.bought(user, "A") for user in "abc"]
+        self.save()
+        self.exchange(self.exchange(swapped, "--line", "B"), "--line", "C")
+        self.exchange(self.exchange(reduced, "--line", "B"), "--line", "D")
+        self.exchange(unreported, "--line", "B")
+        stock, losses = self.lose()
+        for order in swapped, reduced:
+            ctl("payment", "refunded", f"pay-{order}", "--order", order, "--total", "50", "--currency", "EUR", "--as-of", "now")
+        self.assertEqual(apply_at("B=250"), [50, 50, 0])
+        self.assertEqual(apply_at("B=200"), [50, 50, 50])
+        self.assertEqual(apply_at("B=250", "D=200", status=OK), [50, 100, 50])
+        self.assertEqual(self.stock(), stock)
 
     def test_rows_that_must_wait_in_format_7(self):
         """A clearing waits for its refunds, a draw for the end of the hold, and what follows a shortfall for a decision."""

@@ -550,6 +550,17 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("sku", "count", "A", "2")
         self.assertEqual(self.sellable("shop"), 1)
 
+    def test_the_refund_of_a_lost_order_makes_no_restored_order_lack_units(self):
+        self.sale({"A": 10})
+        self.bought("a", "A", 6)
+        self.save()
+        lost = self.bought("b", "A", 4)
+        self.cluster.ctl("sku", "write-off", "A", "2", "--yes")
+        self.cluster.ctl("order", "refund", lost, "--line=A=2")
+        self.repeat(self.lose()[1])
+        self.resume()
+        self.assertEqual((self.cluster.ctl_json("sku", "missing", "A"), self.sellable()), ([], 0))
+
     def test_units_that_were_missing_are_missing_again(self):
         """Each SKU has 10 units, of which a restored order has bought 6. Those named pre-* can be oversold."""
         stories = {  # before the backup, after it, and the available and missing units at the end

@@ -186,7 +186,7 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
     }
     if (is_next && strcmp(losses_text(job->row, "kind"), "exchange") == 0 &&
         !apply_has_begun(&a->journal, job->name)) {
-        return apply_check_exchange(a->ctl, &a->journal, a->rows, job);
+        return apply_check_exchange(a->ctl, &a->journal, job->row);
     }
     return NULL;
 }

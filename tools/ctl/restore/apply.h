@@ -61,8 +61,7 @@ enum apply_outcome apply_run_job(const struct ctl *ctl, struct apply_journal *j,
 
 /* ---- apply_exchange.c ---- */
 
-/* Returns a new string that says why the job's exchange would record a wrong refund if it ran now, or NULL. */
-json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *rows,
-                             const struct apply_job *job);
+/* Returns a new string that says why the row's exchange would record a wrong refund if it ran now, or NULL. */
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *row);
 
 #endif

@@ -1,19 +1,30 @@
 /* Checks that a repeated exchange will not record a wrong refund. See apply.h.
  *
- * The cluster computes the refund from the sale's present prices, and adds it to the order's earlier refunds. So the prices must be
- * those of the lost exchange or, if its refund is already recorded, such that no refund results.
+ * The cluster computes the refund from the sale's present prices, and adds it to the order's earlier refunds. So the prices must
+ * differ by as much as in the lost exchange or, if its refund is already recorded, not at all. Every exchange is checked, because
+ * the operator may have changed a price for another row.
  *
  * An exchange that the cluster will refuse, or has already made, passes the check. Its step reports the outcome. */
+#include <inttypes.h>
+
 #include "tools/ctl/restore/apply.h"
 
 #define MANUAL "docs/reference/restore-losses.md"
 
 struct exchange_check {
-    const json_t *rows, *details;
+    const json_t *details;
     const json_t *order;        /* the lost new order */
     const Holdfast__Order *old; /* the order that holds the units now */
     const Holdfast__Sale *sale;
 };
+
+static int64_t clamp(int64_t value, int64_t most)
+{
+    if (value < 0) {
+        return 0;
+    }
+    return value < most ? value : most;
+}
 
 /* Returns -1 if the SKU is not on offer. */
 static int64_t find_price(const Holdfast__Sale *sale, const char *sku)
@@ -33,107 +44,89 @@ static int64_t count_staying(const struct exchange_check *c, const char *sku)
     return wanted <= losses_number(losses_find_line(c->details, sku), "quantity") ? wanted : 0;
 }
 
-/* Returns the present price of the new units, or -1 if one of them is not on offer. */
-static int64_t price_new_units(const struct exchange_check *c)
+/* The units of one order that do not stay. */
+struct side {
+    int64_t units;
+    int64_t price;       /* in that order */
+    int64_t price_today; /* in the sale */
+    bool is_on_offer;
+};
+
+/* The row is a file that anybody can edit, so the limits keep the sums from overflowing. */
+static void add_line(const struct exchange_check *c, struct side *side, const char *sku,
+                     int64_t quantity, int64_t unit_price)
 {
-    const json_t *lines = json_object_get(c->order, "lines");
-    int64_t sum = 0;
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        const char *sku = losses_text(line, "sku");
-        int64_t units = losses_number(line, "quantity") - count_staying(c, sku), price;
-        if (__builtin_mul_overflow(units, find_price(c->sale, sku), &price) || price < 0 ||
-            __builtin_add_overflow(sum, price, &sum)) {
-            return -1;
-        }
-    }
-    return sum;
+    int64_t units = clamp(quantity, QUANTITY_MAX) - clamp(count_staying(c, sku), QUANTITY_MAX);
+    int64_t price_today = find_price(c->sale, sku);
+    side->units += units;
+    side->price += units * clamp(unit_price, UNIT_PRICE_MAX);
+    side->price_today += units * price_today;
+    side->is_on_offer = side->is_on_offer && (price_today >= 0 || units == 0);
 }
 
-/* Whether new units of this price leave nothing to refund: engine/refunds/exchange_price.c. */
-static bool refunds_nothing(const struct exchange_check *c, int64_t new_price)
+static struct side sum_listed_lines(const struct exchange_check *c, const json_t *owner)
 {
-    int64_t paid = 0, today = 0;
-    bool is_on_offer = true;
+    const json_t *lines = json_object_get(owner, "lines");
+    struct side side = {.is_on_offer = true};
+    for (size_t i = 0; i < json_array_size(lines) && i < OFFERED_LINES_MAX; i++) {
+        const json_t *line = json_array_get(lines, i);
+        add_line(c, &side, losses_text(line, "sku"), losses_number(line, "quantity"),
+                 losses_number(line, "unit_price"));
+    }
+    return side;
+}
+
+/* Returns by how much the new units are cheaper if the exchange runs now, before discounts: engine/refunds/exchange_price.c. */
+static int64_t compare_prices_now(const struct exchange_check *c, struct side taken)
+{
+    struct side given = {.is_on_offer = true};
     for (size_t i = 0; i < c->old->n_lines; i++) {
         const Holdfast__OrderLine *line = c->old->lines[i];
-        int64_t units = (int64_t)line->quantity - line->refunded - count_staying(c, line->sku);
-        int64_t price = find_price(c->sale, line->sku);
-        paid += units * line->unit_price;
-        today += units * price;
-        is_on_offer = is_on_offer && (price >= 0 || units == 0);
+        add_line(c, &given, line->sku, (int64_t)line->quantity - line->refunded, line->unit_price);
     }
-    return new_price >= paid || (is_on_offer && new_price == today);
+    bool is_even = taken.units > 0 && given.is_on_offer && given.price_today == taken.price_today;
+    return is_even ? 0 : clamp(given.price - taken.price_today, INT64_MAX);
 }
 
-/* Returns a SKU's price at the exchange, or NULL if the list has no change of it. The row names only the prices that differ from
- * the latest ones, but one of those may have been replaced for another row. */
-static const json_t *find_earlier_price(const struct exchange_check *c, const char *sku)
+static json_t *block_second_refund(void)
 {
-    const json_t *price = json_object_get(json_object_get(c->details, "earlier_prices"), sku);
-    for (size_t i = json_array_size(c->rows); price == NULL && i-- > 0;) {
-        const json_t *row = json_array_get(c->rows, i);
-        if (strcmp(losses_text(row, "id"), c->sale->id) == 0) {
-            const json_t *offers = json_object_get(json_object_get(row, "details"), "offers");
-            price = json_object_get(json_object_get(offers, sku), "unit_price");
-        }
-    }
-    return price;
-}
-
-static json_t *check_prices(const struct exchange_check *c, const json_t *lines)
-{
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const char *sku = losses_text(json_array_get(lines, i), "sku");
-        const json_t *earlier = find_earlier_price(c, sku);
-        int64_t price = find_price(c->sale, sku);
-        if (json_is_null(earlier) && price >= 0) {
-            return json_sprintf(
-                "SKU %s was not on offer at the exchange: remove it from sale %s first; "
-                "see " MANUAL "#if-a-price-changed-after-the-exchange",
-                sku, c->sale->id);
-        }
-        if (json_is_integer(earlier) && json_integer_value(earlier) != price) {
-            return json_sprintf(
-                "SKU %s cost %lld minor units at the exchange: set that price in sale %s first; "
-                "see " MANUAL "#if-a-price-changed-after-the-exchange",
-                sku, json_integer_value(earlier), c->sale->id);
-        }
-    }
-    return NULL;
+    return json_string(
+        "the order's refunds already cover the difference, which would be recorded twice: "
+        "give the new units the price of the old ones first; "
+        "see " MANUAL "#if-the-refund-is-already-recorded");
 }
 
 /* refunded: the present total of the order that has the payment. */
-static json_t *check_refund(const struct exchange_check *c, const struct apply_job *job,
-                            int64_t refunded)
+static json_t *check_refund(const struct exchange_check *c, const json_t *row, int64_t refunded)
 {
     int64_t total = losses_number(c->details, "refunded_total");
     bool is_recorded = total > 0 && refunded >= total;
-    bool is_due = losses_number(job->row, "amount") > 0 && !is_recorded;
-    bool depends_on_prices = json_is_true(json_object_get(c->details, "depends_on_prices"));
-    int64_t new_price = price_new_units(c);
-    if (depends_on_prices && (new_price < 0 || (!is_due && refunds_nothing(c, new_price)))) {
+    if (!json_is_true(json_object_get(c->details, "depends_on_prices"))) {
+        return is_recorded ? block_second_refund() : NULL;
+    }
+    const struct side taken = sum_listed_lines(c, c->order);
+    int64_t now = compare_prices_now(c, taken);
+    bool is_due = losses_number(row, "amount") > 0 && !is_recorded;
+    if (!taken.is_on_offer || (!is_due && now == 0)) {
         return NULL;
     }
     if (is_recorded) {
-        return json_string(
-            "the order's refunds already cover the difference, which would be recorded twice: "
-            "give the new units the price of the old ones first; "
-            "see " MANUAL "#if-the-refund-is-already-recorded");
+        return block_second_refund();
     }
-    if (!depends_on_prices || job->steps != json_object_get(job->row, "deferred_steps")) {
+    int64_t then = clamp(sum_listed_lines(c, c->details).price - taken.price, INT64_MAX);
+    if (now == then) {
         return NULL;
     }
-    json_t *blocker = check_prices(c, json_object_get(c->order, "lines"));
-    return blocker != NULL ? blocker : check_prices(c, json_object_get(c->details, "lines"));
+    return json_sprintf("it would refund a price difference of %" PRId64
+                        " minor units instead of %" PRId64 ": change the prices in sale %s first; "
+                        "see " MANUAL "#if-an-exchange-is-blocked",
+                        now, is_due ? then : 0, c->sale->id);
 }
 
-json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *rows,
-                             const struct apply_job *job)
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *row)
 {
-    struct exchange_check c = {.rows = rows,
-                               .details = json_object_get(job->row, "details"),
-                               .order = json_object_get(job->row, "order")};
+    struct exchange_check c = {.details = json_object_get(row, "details"),
+                               .order = json_object_get(row, "order")};
     const char *listed_id = losses_text(c.details, "replaces");
     const char *new_id = losses_text(j->values, listed_id);
     struct losses l = {.ctl = ctl};
@@ -148,7 +141,7 @@ json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, con
                old->orders->items[0]->replaced_by == 0) {
         c.old = old->orders->items[0];
         c.sale = sale->sales->items[0];
-        blocker = check_refund(&c, job, first->orders->items[0]->refunded_amount);
+        blocker = check_refund(&c, row, first->orders->items[0]->refunded_amount);
     }
     ctl_free(old);
     ctl_free(first);

@@ -278,12 +278,24 @@ static void set_command(json_t *row, const struct losses *l, const struct exchan
 
 /* ---- rows ---- */
 
+/* The units that the old order gave back, with their prices in that order. */
+static json_t *list_given_lines(const json_t *given)
+{
+    json_t *lines = losses_refunded_lines(given);
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        json_t *line = json_array_get(lines, i);
+        const json_t *original = losses_find_line(given, losses_text(line, "sku"));
+        json_object_set(line, "unit_price", json_object_get(original, "unit_price"));
+    }
+    return lines;
+}
+
 static void set_exchange_change(json_t *row, const struct exchange *x)
 {
     losses_set_change(row, "order.exchange", "{s:s, s:O?, s:o?, s:O, s:b}", "replaces", x->old_id,
                       "previous_user_id", json_object_get(x->given, "user"), "lines",
-                      x->given != NULL ? losses_refunded_lines(x->given) : NULL, "held_back",
-                      x->taken, "depends_on_prices", !x->is_cart && changes_units(x));
+                      x->given != NULL ? list_given_lines(x->given) : NULL, "held_back", x->taken,
+                      "depends_on_prices", !x->is_cart && changes_units(x));
     losses_add_details(row, "{s:O?}", "earlier_currency", json_object_get(x->prices, ""));
     json_object_del(x->prices, "");
     losses_add_details(row, "{s:O}", "earlier_prices", x->prices);
@@ -359,7 +371,7 @@ static bool list_half_exchange(struct losses *l, const json_t *given)
             losses_text(given, "order"), losses_text(given, "user"));
         losses_set_change(row, "order.exchange", "{s:s, s:s, s:o}", "replaces",
                           losses_text(given, "order"), "previous_user_id",
-                          losses_text(given, "user"), "lines", losses_refunded_lines(given));
+                          losses_text(given, "user"), "lines", list_given_lines(given));
         losses_set_obstacle(row, "new_order_unknown");
         losses_add_task(row, "repeat_by_hand");
         return false;

@@ -14,12 +14,12 @@ struct tally {
     json_t *cancelled; /* the missing units that refunds without restocking have cancelled */
 };
 
+/* The refund of a lost order has no command, so its units stay oversold until the order is released. */
 static void count_cancelled(const struct losses *l, struct tally *t, const char *order,
                             const char *sku, int64_t units)
 {
     const char *first = losses_first_order(losses_last_event(l, order));
-    bool is_listed = json_object_get(l->absent, first != NULL ? first : order) == NULL;
-    if (is_listed || losses_number(l->returned, sku) == 0) {
+    if (json_object_get(l->absent, first != NULL ? first : order) == NULL) {
         losses_count(t->cancelled, sku, units);
     }
 }

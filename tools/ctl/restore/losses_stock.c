@@ -35,6 +35,7 @@ struct sku_loss {
     const char *id;
     int64_t sum, held;
     int64_t missing;            /* see losses_count_missing */
+    const json_t *first_entry;  /* its oldest lost ledger entry, or NULL */
     Holdfast__Response *before; /* NULL: the cluster lacks the SKU */
     struct command command;     /* of the current step; without a key, there is none */
     char key[KEY_SIZE_MAX + 1], reason[REASON_SIZE_MAX + 1];
@@ -205,17 +206,6 @@ static int64_t size_write_off(const struct sku_loss *s)
     return units < sku->received ? units : sku->received;
 }
 
-static const json_t *find_first_entry(const struct losses *l, const char *sku)
-{
-    for (size_t i = 0; i < json_array_size(l->stock_changes); i++) {
-        const json_t *entry = json_array_get(l->stock_changes, i);
-        if (strcmp(losses_text(entry, "sku"), sku) == 0) {
-            return entry;
-        }
-    }
-    return NULL;
-}
-
 static enum ctl_exit has_step_run(struct losses *l, const struct sku_loss *s, const char *step,
                                   bool *has_run)
 {
@@ -234,7 +224,7 @@ static enum ctl_exit has_step_run(struct losses *l, const struct sku_loss *s, co
  * cannot take `received` below zero. */
 static enum ctl_exit write_off_part(struct losses *l, struct sku_loss *s, int64_t *left)
 {
-    const json_t *first = find_first_entry(l, s->id);
+    const json_t *first = s->first_entry;
     bool is_settled = false, has_run = false;
     enum ctl_exit rv = has_step_run(l, s, "hold", &is_settled);
     rv = rv == CTL_OK ? has_step_run(l, s, "hold-missing", &has_run) : rv;
@@ -367,11 +357,22 @@ static enum ctl_exit finish_sku(struct losses *l, struct sku_loss *s)
     return rv;
 }
 
+/* Returns a new object with the oldest lost ledger entry of each SKU. */
+static json_t *index_first_entries(const struct losses *l)
+{
+    json_t *entries = json_object();
+    for (size_t i = json_array_size(l->stock_changes); i-- > 0;) {
+        json_t *entry = json_array_get(l->stock_changes, i);
+        json_object_set(entries, losses_text(entry, "sku"), entry);
+    }
+    return entries;
+}
+
 static enum ctl_exit settle_skus(struct losses *l)
 {
     struct sku_loss *skus = check_calloc(WINDOW_SKUS, sizeof skus[0]);
     enum ctl_exit rv = CTL_OK;
-    json_t *missing = losses_count_missing(l);
+    json_t *missing = losses_count_missing(l), *first_entries = index_first_entries(l);
     void *next = json_object_iter(l->units);
     while (rv == CTL_OK && next != NULL) {
         size_t count = 0;
@@ -381,6 +382,7 @@ static enum ctl_exit settle_skus(struct losses *l)
                 (struct sku_loss){.id = id,
                                   .sum = losses_number(l->units, id),
                                   .missing = losses_number(missing, id),
+                                  .first_entry = json_object_get(first_entries, id),
                                   .held = l->format > 1 ? losses_number(l->held_back, id) : 0};
         }
         rv = record_held_back(l, skus, count);
@@ -391,6 +393,7 @@ static enum ctl_exit settle_skus(struct losses *l)
         }
     }
     json_decref(missing);
+    json_decref(first_entries);
     free(skus);
     return rv;
 }
