@@ -45,6 +45,8 @@ const dispute: Step = ({ payment }) => payment.dispute(2000)
 const win: Step = ({ payment }) => payment.closeDispute(payment.disputes.at(-1)!, "won")
 const cancel: Step = ({ payment }) => payment.cancelRefund(payment.refunds.at(-1)!)
 const rewind: Step = ({ purchase }) => rewindPayment(shop, db, purchase)
+const loseCallOff: Step = ({ purchase }) => db.query(
+    "DELETE FROM checkout.call_offs WHERE sale_id = (SELECT sale_id FROM checkout.sessions WHERE id = $1)", [purchase.checkout.id])
 const restore: Step = ({ purchase }) => restorePayment(shop, db, purchase)
 
 async function play(...steps: Step[]): Promise<OneOrderDrop> {
@@ -90,6 +92,11 @@ describe("a call-off", { concurrency: true }, () => {
 
     test("finds such a waiver even if the payment has not been read since the restore", async () => {
         assert.deepEqual(await moneyOf(await play(callOff, cancel, waive, rewind, callOff)), { listed: 0, kept: 12_000 })
+    })
+
+    test("that a restore has lost lists a dispute that was won meanwhile", async () => {
+        const drop = await play(dispute, returnAll, callOff, waive, loseCallOff, restore, win, callOff)
+        assert.deepEqual(await moneyOf(drop), { listed: 2000, kept: 12_000 })
     })
 
     test("after a restore refunds what was waived before any call-off", async () => {

@@ -95,8 +95,9 @@ async function undoPurchase(service: Service, db: Queryable, callOff: CallOff, n
     const session = (await findSessions(db, "order_id", newest.paid_with ?? newest.order_id)).find(row => row.state === "paid")
     if (session) {
         const ledger = await Ledger.read(db, session.id)
-        if (ledger.isLeftToSupportAfter(session.call_off_entry)) return
-        if (order?.status === "paid" && await lacksWaiver(service, session, ledger)) {
+        // The payment's job lists what a dispute has returned, which it cannot have done while a restore had lost the call-off.
+        const isLeftToSupport = ledger.isLeftToSupportAfter(session.call_off_entry)
+        if (isLeftToSupport || order?.status === "paid" && await lacksWaiver(service, session, ledger)) {
             return service.jobs.request(db, "payment", session.id)
         }
         // There is nothing to refund now, but the money can come back.

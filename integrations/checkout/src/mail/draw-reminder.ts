@@ -22,11 +22,12 @@ export async function queueDrawReminder(service: Service, db: Queryable, drop: D
 }
 
 /** A shop without owners has no owner's page. */
-function commandLineAdvice(drop: Drop): string {
+function commandLineAdvice(drop: Drop, obstacle: Obstacle | undefined): string {
     const { id, phase, draw_source } = drop
     if (isPredictable(drop)) return `The announced value (${draw_source}) appears before the entries end, so it makes no fair draw.`
     const reopening = phase === "closed" ? "The sale has closed. Give it a later closing time within a day. " : ""
-    return `${reopening}Once the announced value (${draw_source}) is public, run: holdfastctl sale draw ${id} VALUE`
+    const warning = obstacle === "lost" || obstacle === "early" ? `${OBSTACLES[obstacle]} ` : ""
+    return `${warning}${reopening}Once the announced value (${draw_source}) is public, run: holdfastctl sale draw ${id} VALUE`
 }
 
 export async function writeDrawReminder(service: Service, mail: Mail & { kind: "draw-reminder" }): Promise<Message | undefined> {
@@ -41,6 +42,6 @@ export async function writeDrawReminder(service: Service, mail: Mail & { kind: "
     const button = { label: "Open the drop's page", url: config.url + dropPath(drop.id) }
     return {
         to, language: "en", brand: sales.shopBrand, subject: `The draw has not been made: ${titleOf(drop)}`,
-        blocks: config.owner.addresses.length > 0 ? [advice, facts, button] : [commandLineAdvice(drop), facts],
+        blocks: config.owner.addresses.length > 0 ? [advice, facts, button] : [commandLineAdvice(drop, draw.obstacle), facts],
     }
 }

@@ -29,6 +29,7 @@ const NOT_SUBSCRIBED = keysOf("unsubscribed", "non-subscribed", "not subscribed"
     "undeliverable", "suppressed", "complained", "spam complaint", "junk", "blocked", "blacklisted", "blocklisted", "unsubscribe",
     "inaktiv", "abgemeldet", "nicht abonniert", "unbestätigt", "gesperrt", "inactif", "désabonné", "désinscrit", "non abonné",
     "inactivo", "dado de baja", "no suscrito", "已退订", "未订阅")
+const NO_REASON = keysOf("(No value)", "none", "N/A", "-")
 
 const EMPTY = /^(null|\\N|0000-00-00[ 0:]*)?$/i
 const EMPTY_LIST = /^\[\s*\]$/
@@ -67,6 +68,11 @@ function readSuppressions(text: string, heading: string): Status {
     return /unsubscribe|bounce|spam|suppressed|invalid/i.test(text) ? "not subscribed" : readOptOut(text, heading)
 }
 
+/** The reason is free text, so everything but a placeholder for an empty cell counts as one. */
+function readBounceReason(text: string): Status {
+    return NO_REASON.has(keyOf(text)) || parseAnswer(text) === false ? "not opted out" : "not subscribed"
+}
+
 /** The patterns are for the keys of headings. Columns about SMS or about a paid plan must not match. */
 const KINDS: { headings: RegExp[], read: (text: string, heading: string) => Status, ifEmpty: Status }[] = [{
     headings: [
@@ -88,7 +94,7 @@ const KINDS: { headings: RegExp[], read: (text: string, heading: string) => Stat
 }, {
     headings: [/^emailsuppression(s|reason)?$/], read: readSuppressions, ifEmpty: "not opted out",
 }, {
-    headings: [/^(hs)?emailhardbouncereason$/], read: () => "not subscribed", ifEmpty: "not opted out",
+    headings: [/^(hs)?emailhardbouncereason$/], read: readBounceReason, ifEmpty: "not opted out",
 }]
 
 /** The source of a pattern that matches the key of any such heading. */

@@ -228,7 +228,6 @@ async function assertPublishable({ db }: Service, drop: Drop): Promise<void> {
         throw new Refusal(`Saving was interrupted. ${cure}`, 409)
     }
     if (drop.draws_at && Date.parse(drop.draws_at) <= Date.now() && !drop.waiting) {
-        const step = sharesStock ? 'use "Sell the leftovers" on its page' : "copy it"
-        throw new Refusal(`The end of entries has passed, so nobody could enter. Discard the draft, ${step}, and choose new times.`, 409)
+        throw new Refusal("The end of entries has passed, so nobody could enter. Edit the drop, and choose a later time.", 409)
     }
 }

@@ -93,7 +93,8 @@ test("winners are chosen once, even if a restore brings back an earlier announce
     await shop.cluster.ctl("sale", "clear", sale, "--confirm", sale)
     await admin.call("resumeSale", { path })
     await endEntriesAt(minute(-20), sale)
-    await assertOnlyReminds(sale, /already made/)
+    service.config.owner.addresses = []
+    await assertOnlyReminds(sale, /already made.*holdfastctl sale draw/)
 })
 
 test("a shop without owners is not told to draw with a value that entrants knew", async () => {

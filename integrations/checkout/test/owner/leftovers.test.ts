@@ -163,17 +163,18 @@ test("a drop and the form of its copy point to the drop that has the units now",
     }
 })
 
-test("the advice for a draft whose entries have ended does not double its units", async () => {
-    const plain = idOf(await fill(NEW_DROP, DROP)), leftovers = idOf(await press(await publish(), "leftovers"))
-    for (const [id, advice] of [[leftovers, /Discard the draft, use "Sell the leftovers"/], [plain, /Discard the draft, copy it/]] as const) {
-        await fill(`${pathOf(id)}/edit`, { allocation: "draw", draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at })
+test("a draft whose entries have ended can be published with a later time, and keeps its units", async () => {
+    const raffle = { allocation: "draw", draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at }
+    for (const id of [idOf(await fill(NEW_DROP, DROP)), idOf(await press(await publish(), "leftovers"))]) {
+        await fill(`${pathOf(id)}/edit`, raffle)
         await shop.endEntries(id)
-        assert.match((await press(id, "publish")).text, advice)
-        await press(id, "discard")
+        assert.match((await press(id, "publish")).text, /Edit the drop, and choose a later time/)
+        await fill(`${pathOf(id)}/edit`, raffle)
+        assert.match((await press(id, "publish")).text, /is published/)
+        const { sku } = (await saleOf(id)).offers[0]!
+        await shop.admin.call("enterLine", { path: { sale: id }, body: { user_id: "ada", sku, quantity: 1 } })
+        assert.deepEqual(await availableIn(id), [10, 20])
     }
-    assert.deepEqual(await availableIn(await publishLeftovers(leftovers)), [10, 20])
-    const copy = await fill(`${NEW_DROP}?copy=${plain}`, { draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at })
-    assert.deepEqual(await availableIn(idOf(copy)), [10, 20])
 })
 
 // It comes last, because the shop can take a minute to become idle after these kills.
