@@ -211,7 +211,8 @@ static const struct ctl_command rows[] = {
      "delivery charges with --goodwill, so that they are not deducted.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
-     "your payment platform, unless you use the checkout service, which does that for you.",
+     "your payment platform, unless you use the checkout service, which does that for you.\n"
+     "That service pays nothing if the first word of --reason is 'manual'.",
      "holdfastctl order refund 00000G0008041 --restock --reason returned\n"
      "holdfastctl order refund 00000G0008041 --amount 20.00 --goodwill --reason scratch\n"
      "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
