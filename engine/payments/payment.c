@@ -255,13 +255,33 @@ static enum result check_and_apply(struct engine *e, const struct intent *in,
     return pay_reply(e, report->order, outcome.result, r);
 }
 
+static bool is_total_of(const struct order *o, int64_t amount, const char *currency)
+{
+    return o->amount == amount && memcmp(o->currency, currency, CURRENCY_SIZE) == 0;
+}
+
+/* Whether a listed payment with the ID of the order's payment is other money, whose refunds are not the order's. */
+static bool is_second_charge(const struct order *o, const struct returnable *p)
+{
+    return !is_total_of(o, p->amount, p->currency) &&
+           memcmp(p->currency, CURRENCY_UNREADABLE, CURRENCY_SIZE) != 0;
+}
+
 /* The platform may have reported refunds without naming the order. They are recorded now. If it has also repeated the payment
  * without the right order, after its answer had expired, this report corrects that one. */
-static enum result confirm_applied(struct engine *e, const struct report *report, struct reply *r)
+static enum result confirm_applied(struct engine *e, const struct command *c,
+                                   const struct report *report, struct reply *r)
 {
-    bool corrects = report->listed != 0 && !is_spent(e, report->listed) &&
-                    order_at(e, report->order)->status != ORDER_REFUND_DUE &&
-                    rule_in_force(e, RULE_OLD_PAYMENTS_STAY_MATCHED);
+    const struct order *o = order_at(e, report->order);
+    bool stays_matched = rule_in_force(e, RULE_OLD_PAYMENTS_STAY_MATCHED);
+    if (stays_matched && !is_total_of(o, c->payment.amount, c->payment.currency)) {
+        return RESULT_IDEMPOTENCY_KEY_REUSED;
+    }
+    bool corrects = stays_matched && report->listed != 0 && !is_spent(e, report->listed) &&
+                    o->status != ORDER_REFUND_DUE;
+    if (corrects && is_second_charge(o, returnable_at(e, report->listed))) {
+        return pay_reply(e, report->order, RESULT_OK, r);
+    }
     if (corrects && event_room(e) < 1) {
         return RESULT_BACKLOG_FULL;
     }
@@ -320,7 +340,7 @@ static enum result pay(struct engine *e, const struct intent *in, uint32_t liste
                    ? pay_reply(e, slot, returnable_result(returnable_at(e, listed)->result), r)
                    : refuse_not_found(r, SUBJECT_ORDER);
     case REPORT_APPLIED:
-        return confirm_applied(e, &report, r);
+        return confirm_applied(e, &in->command, &report, r);
     case REPORT_SPENT:
     case REPORT_CONFLICT:
         return RESULT_IDEMPOTENCY_KEY_REUSED;

@@ -171,7 +171,7 @@ static void found(struct exchange *x, const Holdfast__Response *r)
     if (order == 0) {
         c.payment.unreadable = describe(c.payment.unreadable, x->refusal_memory, text);
     }
-    payment_submit_report(x, &c, applied_or_other);
+    payment_submit_report(x, &c, r->orders->paid_order != 0 ? payment_applied : applied_or_other);
 }
 
 void payment_find_order(struct exchange *x, struct command *c, struct str reference)

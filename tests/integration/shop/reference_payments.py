@@ -49,6 +49,8 @@ def check_events(reference, orders):
     expect("succeeded", alone, reference, "paid", alone)
     newer = place(next(NAMES), reference)
     expect("succeeded", repeated, reference, "paid", repeated)
+    other_money = report(next(NAMES), None, repeated, amount=2500, reference=reference)
+    assert (other_money["outcome"], other_money["reason"]) == ("ignored", "IDEMPOTENCY_KEY_REUSED"), other_money
     expect("pending", pending, reference, "ignored", pending)
     expect("failed", failed, reference, "ignored", failed)
     expect("refunded", refunded, reference, "refunded", refunded)

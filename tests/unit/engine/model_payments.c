@@ -573,7 +573,17 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     struct model_order *o = &m->orders[order];
     if (!timed_anew && o->payment.ptr != NULL && str_equal(o->payment, c->key)) {
         int64_t told_before = model_refunded_before(m, c); /* without the order */
+        if (m->format >= 8 &&
+            (c->payment.amount != o->amount || strcmp(c->payment.currency, o->currency) != 0)) {
+            return RESULT_IDEMPOTENCY_KEY_REUSED;
+        }
         bool listed_again = known >= 0 && !spent && o->status != ORDER_REFUND_DUE && m->format >= 8;
+        const struct model_return *listed = &m->returns[listed_again ? known : 0];
+        if (listed_again && strcmp(listed->currency, CURRENCY_UNREADABLE) != 0 &&
+            (listed->amount != o->amount || strcmp(listed->currency, o->currency) != 0)) {
+            model_order_reply(o, r);
+            return RESULT_OK;
+        }
         if ((listed_again && model_room(m) < 1) ||
             (told_before > 0 && !model_room_beside_margin(m, listed_again ? 4 : 3))) {
             return RESULT_BACKLOG_FULL;
