@@ -203,16 +203,32 @@ class Applied(restore_losses.Losses):
         ctl("payment", "refunded", f"pay-{reported}", "--order", reported, "--total", "50", "--currency", "EUR", "--as-of", "now")
         repeat(reported, "cheap=200", blocked_by="recorded twice")
         repeat(reported, "cheap=250")
-        repeat(early, "cheap=150", blocked_by="100 minor units instead of 50")
-        repeat(early, "cheap=250", blocked_by="0 minor units instead of 50")
+        repeat(early, "cheap=150", blocked_by="must cost 200")
+        repeat(early, "cheap=250", blocked_by="must cost 200")
         repeat(early, "cheap=200")
-        repeat(chained, "B=240", blocked_by="10 minor units instead of 0")
+        repeat(chained, "B=240", blocked_by="must cost 250")
         repeat(chained, "B=250")
-        repeat(between, "B=240", blocked_by="50 minor units instead of 100")
+        repeat(between, "B=240", blocked_by="must cost 150")
         repeat(between, "cheap=150")
         self.journal.unlink()  # the cluster recognizes the steps
         self.apply(losses)
         self.assertEqual((refunds(), self.stock()), ([110, 50, 100, 100], stock))
+
+    def test_an_exchange_waives_as_much_as_the_lost_one(self):
+        self.sale(dict.fromkeys("AXY", 9))
+        self.cluster.ctl("sale", "put", "S", "--offer=X=300", "--offer=Y=200")
+        order = self.bought("a", "A")
+        self.save()
+        self.exchange(self.exchange(order, "--line", "X", "--waive-difference"), "--line", "Y")
+        refunded = self.cluster.ctl_json("order", "get", order)["refunded_amount"]
+        self.cluster.ctl("sale", "put", "S", "--offer=X=250")
+        _, losses = self.lose()
+        self.apply(losses)
+        deferred = [f"--deferred={row['key']}" for row in losses if row["kind"] == "exchange"]
+        self.assertIn("cost 250 minor units in total, but must cost 300", self.apply(losses, *deferred, status=FAILURE)[0]["message"])
+        self.cluster.ctl("sale", "put", "S", "--offer=X=300")
+        self.apply(losses, *deferred)
+        self.assertEqual((refunded, self.cluster.ctl_json("order", "get", order)["refunded_amount"]), (50, 50))
 
     def test_a_price_that_is_set_for_one_exchange_spoils_no_other(self):
         def ctl(*arguments):
@@ -233,6 +249,7 @@ class Applied(restore_losses.Losses):
         stock, losses = self.lose()
         for order in swapped, reduced:
             ctl("payment", "refunded", f"pay-{order}", "--order", order, "--total", "50", "--currency", "EUR", "--as-of", "now")
+        self.assertEqual(apply_at("B=300"), [50, 50, 0])  # A waiver would lower the next refund.
         self.assertEqual(apply_at("B=250"), [50, 50, 0])
         self.assertEqual(apply_at("B=200"), [50, 50, 50])
         self.assertEqual(apply_at("B=250", "D=200", status=OK), [50, 100, 50])

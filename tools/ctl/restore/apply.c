@@ -16,6 +16,7 @@ struct apply {
     struct ctl *ctl;
     char cluster[CTL_CLUSTER_SIZE];
     bool is_on_hold;
+    uint32_t format;
     json_t *rows;
     struct apply_journal journal;
     struct apply_job *jobs;
@@ -186,7 +187,7 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
     }
     if (is_next && strcmp(losses_text(job->row, "kind"), "exchange") == 0 &&
         !apply_has_begun(&a->journal, job->name)) {
-        return apply_check_exchange(a->ctl, &a->journal, job->row);
+        return apply_check_exchange(a->ctl, &a->journal, a->format, job->row);
     }
     return NULL;
 }
@@ -376,6 +377,7 @@ static enum ctl_exit read_cluster(struct apply *a)
         return rv;
     }
     a->is_on_hold = response->node_status->on_hold_since_ms != 0;
+    a->format = response->node_status->format;
     bool has_two_histories = response->node_status->two_histories;
     ctl_free(response);
     if (has_two_histories) {

@@ -62,6 +62,7 @@ enum apply_outcome apply_run_job(const struct ctl *ctl, struct apply_journal *j,
 /* ---- apply_exchange.c ---- */
 
 /* Returns a new string that says why the row's exchange would record a wrong refund if it ran now, or NULL. */
-json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *row);
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, uint32_t format,
+                             const json_t *row);
 
 #endif

@@ -1,12 +1,14 @@
 /* Checks that a repeated exchange will not record a wrong refund. See apply.h.
  *
  * The cluster computes the refund from the sale's present prices, and adds it to the order's earlier refunds. So the prices must
- * differ by as much as in the lost exchange or, if its refund is already recorded, not at all. Every exchange is checked, because
+ * differ by as much as in the lost exchange or, if its refund is already recorded, not at all. That includes a waived difference,
+ * which lowers the order's later refunds. Every exchange is checked, because
  * the operator may have changed a price for another row.
  *
  * An exchange that the cluster will refuse, or has already made, passes the check. Its step reports the outcome. */
 #include <inttypes.h>
 
+#include "proto/format_rules.h"
 #include "tools/ctl/restore/apply.h"
 
 #define MANUAL "docs/reference/restore-losses.md"
@@ -16,6 +18,7 @@ struct exchange_check {
     const json_t *order;        /* the lost new order */
     const Holdfast__Order *old; /* the order that holds the units now */
     const Holdfast__Sale *sale;
+    uint32_t format;
 };
 
 static int64_t clamp(int64_t value, int64_t most)
@@ -40,6 +43,9 @@ static int64_t find_price(const Holdfast__Sale *sale, const char *sku)
 /* An order line that does not grow keeps its price. */
 static int64_t count_staying(const struct exchange_check *c, const char *sku)
 {
+    if (!format_has_rule(c->format, RULE_STAYING_UNITS_KEEP_PRICE)) {
+        return 0;
+    }
     int64_t wanted = losses_number(losses_find_line(c->order, sku), "quantity");
     return wanted <= losses_number(losses_find_line(c->details, sku), "quantity") ? wanted : 0;
 }
@@ -50,6 +56,7 @@ struct side {
     int64_t price;       /* in that order */
     int64_t price_today; /* in the sale */
     bool is_on_offer;
+    bool has_staying; /* the order has further units, which stay */
 };
 
 /* The row is a file that anybody can edit, so the limits keep the sums from overflowing. */
@@ -59,6 +66,7 @@ static void add_line(const struct exchange_check *c, struct side *side, const ch
     int64_t units = clamp(quantity, QUANTITY_MAX) - clamp(count_staying(c, sku), QUANTITY_MAX);
     int64_t price_today = find_price(c->sale, sku);
     side->units += units;
+    side->has_staying = side->has_staying || count_staying(c, sku) > 0;
     side->price += units * clamp(unit_price, UNIT_PRICE_MAX);
     side->price_today += units * price_today;
     side->is_on_offer = side->is_on_offer && (price_today >= 0 || units == 0);
@@ -76,16 +84,38 @@ static struct side sum_listed_lines(const struct exchange_check *c, const json_t
     return side;
 }
 
-/* Returns by how much the new units are cheaper if the exchange runs now, before discounts: engine/refunds/exchange_price.c. */
-static int64_t compare_prices_now(const struct exchange_check *c, struct side taken)
+static struct side sum_held_lines(const struct exchange_check *c)
 {
-    struct side given = {.is_on_offer = true};
+    struct side side = {.is_on_offer = true};
     for (size_t i = 0; i < c->old->n_lines; i++) {
         const Holdfast__OrderLine *line = c->old->lines[i];
-        add_line(c, &given, line->sku, (int64_t)line->quantity - line->refunded, line->unit_price);
+        add_line(c, &side, line->sku, (int64_t)line->quantity - line->refunded, line->unit_price);
     }
+    return side;
+}
+
+/* Returns by how much the new units are cheaper if the exchange runs now, before discounts. A negative difference is waived.
+ * See engine/refunds/exchange_price.c. */
+static int64_t compare_prices(struct side given, struct side taken)
+{
+    int64_t difference = given.price - taken.price_today;
     bool is_even = taken.units > 0 && given.is_on_offer && given.price_today == taken.price_today;
-    return is_even ? 0 : clamp(given.price - taken.price_today, INT64_MAX);
+    return is_even || (difference < 0 && taken.has_staying) ? 0 : difference;
+}
+
+static json_t *ask_for_price(const struct exchange_check *c, struct side taken, int64_t price)
+{
+    if (taken.price_today == price) {
+        return json_sprintf("the old units cost as much as the new ones, so the exchange would be "
+                            "even: give the old units another price in sale %s first; "
+                            "see " MANUAL "#if-an-exchange-is-blocked",
+                            c->sale->id);
+    }
+    return json_sprintf("the new units cost %" PRId64
+                        " minor units in total, but must cost %" PRId64
+                        ": change their price in sale %s first; "
+                        "see " MANUAL "#if-an-exchange-is-blocked",
+                        taken.price_today, price, c->sale->id);
 }
 
 static json_t *block_second_refund(void)
@@ -104,28 +134,23 @@ static json_t *check_refund(const struct exchange_check *c, const json_t *row, i
     if (!json_is_true(json_object_get(c->details, "depends_on_prices"))) {
         return is_recorded ? block_second_refund() : NULL;
     }
-    const struct side taken = sum_listed_lines(c, c->order);
-    int64_t now = compare_prices_now(c, taken);
-    bool is_due = losses_number(row, "amount") > 0 && !is_recorded;
-    if (!taken.is_on_offer || (!is_due && now == 0)) {
+    const struct side given = sum_held_lines(c), taken = sum_listed_lines(c, c->order);
+    int64_t now = compare_prices(given, taken);
+    int64_t then = is_recorded ? 0 : sum_listed_lines(c, c->details).price - taken.price;
+    /* An even exchange rounds the prices of the new units down, and refunds nothing. */
+    int64_t wanted = then > 0 && losses_number(row, "amount") == 0 ? 0 : then;
+    if (!taken.is_on_offer || now == wanted || now == then) {
         return NULL;
     }
-    if (is_recorded) {
-        return block_second_refund();
-    }
-    int64_t then = clamp(sum_listed_lines(c, c->details).price - taken.price, INT64_MAX);
-    if (now == then) {
-        return NULL;
-    }
-    return json_sprintf("it would refund a price difference of %" PRId64
-                        " minor units instead of %" PRId64 ": change the prices in sale %s first; "
-                        "see " MANUAL "#if-an-exchange-is-blocked",
-                        now, is_due ? then : 0, c->sale->id);
+    return is_recorded && now > 0 ? block_second_refund()
+                                  : ask_for_price(c, taken, given.price - wanted);
 }
 
-json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *row)
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, uint32_t format,
+                             const json_t *row)
 {
-    struct exchange_check c = {.details = json_object_get(row, "details"),
+    struct exchange_check c = {.format = format,
+                               .details = json_object_get(row, "details"),
                                .order = json_object_get(row, "order")};
     const char *listed_id = losses_text(c.details, "replaces");
     const char *new_id = losses_text(j->values, listed_id);
