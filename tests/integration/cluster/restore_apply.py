@@ -225,7 +225,8 @@ class Applied(restore_losses.Losses):
         _, losses = self.lose()
         self.apply(losses)
         deferred = [f"--deferred={row['key']}" for row in losses if row["kind"] == "exchange"]
-        self.assertIn("cost 250 minor units in total, but must cost 300", self.apply(losses, *deferred, status=FAILURE)[0]["message"])
+        first, _ = self.apply(losses, *deferred, status=FAILURE)
+        self.assertIn("cost 250 minor units in total, but must cost 300", first["message"])
         self.cluster.ctl("sale", "put", "S", "--offer=X=300")
         self.apply(losses, *deferred)
         self.assertEqual((refunded, self.cluster.ctl_json("order", "get", order)["refunded_amount"]), (50, 50))
