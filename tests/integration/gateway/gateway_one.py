@@ -21,6 +21,7 @@ from processes import PATIENCE_S, Process, children, free_port, wait_until
 LIMITS = ["--limit", "user GET /v1/orders 1/h burst 6", "--limit", "key waits at-once 1"]
 WITH_FAKE_NODE = {"test_reads_do_not_go_back", "test_a_refusal_is_noted_once"}  # it cuts its follower off, and prints notes
 ASYNC = {"Prefer": "respond-async"}
+CROWD = 40  # A sale becomes hot with 20 requests in half a second.
 
 
 class Worker:
@@ -91,9 +92,18 @@ def test_a_hot_sale_does_not_go_back(stage, a, b):
 def test_no_refusal_after_units_have_returned(stage, a, b):
     first_try = {"Holdfast-First-Try": "1"}
     tries = itertools.count()
+
+    def refuses_alone(worker):
+        """The orders are pipelined, because a busy machine answers them too slowly one by one to make the sale hot."""
+        body = {"sale_id": "S", "lines": [{"sku": "A", "quantity": 1}]}
+        for _ in range(CROWD):
+            worker.send("POST", "/v1/orders", body, "user:bob", f"k{next(tries)}", first_try)
+        answers = [worker.wire.read() for _ in range(CROWD)]
+        return answers[-1].json.get("retry_same_key")
+
     order = a.order("ann", "all", quantity=10).json["order_id"]
     for worker in (a, b):
-        assert wait_until(lambda: worker.order("bob", f"k{next(tries)}", first_try).json.get("retry_same_key"), every_s=0)
+        assert wait_until(lambda: refuses_alone(worker), every_s=0)
     assert a.call("POST", f"/v1/orders/{order}/cancel", who="user:ann").status == 200
     answer = b.order("carl", "one", first_try)
     assert answer.status == 201, answer.body
