@@ -93,6 +93,8 @@ test("winners are chosen once, even if a restore brings back an earlier announce
     await shop.cluster.ctl("sale", "clear", sale, "--confirm", sale)
     await admin.call("resumeSale", { path })
     await endEntriesAt(minute(-20), sale)
+    await assertOnlyReminds(sale, /already made/)
+    await shop.query("DELETE FROM checkout.jobs WHERE queue = 'mail' AND data->>'sale' = $1", sale)
     service.config.owner.addresses = []
     await assertOnlyReminds(sale, /already made.*holdfastctl sale draw/)
 })

@@ -177,6 +177,18 @@ test("a draft whose entries have ended can be published with a later time, and k
     }
 })
 
+test("discarding a draft whose entries have ended does not double its units", async () => {
+    const plain = idOf(await fill(NEW_DROP, DROP)), leftovers = idOf(await press(await publish(), "leftovers"))
+    for (const id of [leftovers, plain]) {
+        await fill(`${pathOf(id)}/edit`, { allocation: "draw", draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at })
+        await shop.endEntries(id)
+        await press(id, "discard")
+    }
+    assert.deepEqual(await availableIn(await publishLeftovers(leftovers)), [10, 20])
+    const copy = await fill(`${NEW_DROP}?copy=${plain}`, { draws_at: "2099-06-01T18:00", closes_at: DROP.closes_at })
+    assert.deepEqual(await availableIn(idOf(copy)), [10, 20])
+})
+
 // It comes last, because the shop can take a minute to become idle after these kills.
 test("after a kill at any step, the same form or a new one completes the one draft", async () => {
     const steps = {
