@@ -72,6 +72,9 @@ static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *dat
     }
     g->host.clock->heard(g->host.clock_ctx, batch.leader_time_ms, fresh, begun_ns);
     g->applied_index = index;
+    if (batch.count > 0) {
+        g->commands_index = index;
+    }
     g->applied_bytes += size;
     g->idle_batch_ms = uv_now(g->loop);
     histogram_add(&g->apply_ns, clock_monotonic_ns() - begun_ns);
@@ -338,6 +341,7 @@ struct engine *group_replace_engine(struct group *g, struct engine *engine,
     g->engine = engine;
     g->engine_absent = false;
     g->applied_index = position->index;
+    g->commands_index = g->applied_index;
     warm_up_stop(&g->warm_up); /* of the former */
     g->host.clock->heard(g->host.clock_ctx, engine_time_ms(engine), false, clock_monotonic_ns());
     return stood_in;
@@ -471,6 +475,7 @@ int group_join(struct group *g, struct group_state *state)
     g->engine = state->engine;
     g->store = state->store;
     g->applied_index = position != NULL ? position->index : 0;
+    g->commands_index = g->applied_index;
     g->host.clock->heard(g->host.clock_ctx, engine_time_ms(g->engine), false, clock_monotonic_ns());
     if (checkpoint_attach(g->store, g->loop) < 0) {
         return -1;

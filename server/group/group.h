@@ -102,6 +102,7 @@ struct group {
     bool ready;
     uint64_t term, leader_id;
     uint64_t applied_index;      /* log index */
+    uint64_t commands_index;     /* the entries after it, up to applied_index, held no commands */
     uint64_t applied_bytes;      /* of batches, since the node started */
     uint64_t transfer_ms;        /* when it was last tried to give leadership away */
     bool removed;                /* this node is no member any more */

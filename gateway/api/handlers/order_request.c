@@ -1,7 +1,7 @@
 /* Order requests: what became of an order that was answered with 202, and waiting for it.
  *
  * This gateway knows it if the order went through it, and then its end wakes those who wait. Of
- * everything else the engine is asked, again whenever its log has moved on. It is also asked when an order
+ * everything else the engine is asked, again after further commands. It is also asked when an order
  * was refused here in a way that the engine does not remember: the same request may have been sent again
  * since, also to another gateway.
  *

@@ -1,11 +1,14 @@
 /* Owns: the one read that waits for the log to move.
  *
  * Happy path: log_watch_wait → ask: a node answers when it has applied more than `index` → a pause,
- * so that a busy cluster is not asked by each waiter at each entry → all waiters are woken.
+ * so that a busy cluster is not asked by each waiter at each entry → all waiters are woken, if one of
+ * them has not seen the latest command. An idle leader's entries, which only let time pass, wake nobody.
  *
  * Failure modes: no node answers, or none has anything new in time → asked again after a pause, as
  * long as somebody waits. The waiters have deadlines of their own. */
 #include "gateway/api/upstream/log_watch.h"
+
+#include <sys/param.h>
 
 #include "gateway/api/upstream/upstream.h"
 
@@ -20,11 +23,15 @@ static struct gateway *gateway_of(struct log_watch *w)
     return container_of(w, struct gateway, log_watch);
 }
 
+static bool has_news(const struct log_watch *w)
+{
+    return w->oldest_read < w->commands_index;
+}
+
 static void pause_cb(uv_timer_t *timer)
 {
     struct log_watch *w = timer->data;
-    if (w->moved) {
-        w->moved = false;
+    if (has_news(w)) {
         waiters_wake(&w->waiters);
     }
     ask(w);
@@ -43,9 +50,12 @@ static void answered(struct client_call *call, enum client_outcome outcome,
     if (outcome == CLIENT_CLOSED || uv_is_closing((uv_handle_t *)&w->pause)) {
         return;
     }
-    if (outcome == CLIENT_OK && response->index != w->index) { /* lower: of another cluster */
+    if (outcome == CLIENT_OK) {
+        if (response->index < w->index) { /* of another cluster, where nobody has looked yet */
+            w->oldest_read = 0;
+        }
         w->index = response->index;
-        w->moved = true;
+        w->commands_index = response->commands_index != 0 ? response->commands_index : w->index;
     }
     pause_begin(w);
 }
@@ -72,12 +82,10 @@ static void ask(struct log_watch *w)
 void log_watch_wait(struct exchange *x, uint64_t until_ms, void (*woken)(struct exchange *x))
 {
     struct log_watch *w = &x->gateway->log_watch;
+    w->oldest_read = w->waiters.count == 0 ? x->log_index : MIN(w->oldest_read, x->log_index);
     wait_begin(x, until_ms, &w->waiters, woken);
-    if (x->log_index > w->index) {
-        w->index = x->log_index;
-    } else if (x->log_index < w->index && !w->moved) {
+    if (has_news(w) && !uv_is_active((uv_handle_t *)&w->pause)) {
         /* It has read an older state than others have: what it waits for may be there already. */
-        w->moved = true;
         pause_begin(w);
     }
     ask(w);

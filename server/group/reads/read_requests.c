@@ -16,6 +16,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/timer_heap.h"
@@ -65,6 +66,7 @@ static void respond(struct read_requests *rr, struct requester *to,
     }
     CHECK(views_answer(rr->group->engine, request, &r, arena));
     r.id = request->id;
+    r.commands_index = MIN(rr->group->commands_index, r.index);
     if (request->body_case == HOLDFAST__REQUEST__BODY_GET_SALE) {
         struct replica_clock clock;
         rr->group->host.clock->read(rr->group->host.clock_ctx, &clock);

@@ -103,6 +103,9 @@ endforeach
 test('past-sales', system_python, args: [files('past_sales.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+test('long-polls', system_python, args: [files('long_polls.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
 # Disks that fail, fill, hang or crawl. One case: tests/integration/cluster/disk_trouble.py BUILD log stuck
 foreach name, words : {
   'errors': ['log', 'write_eio', 'write_enospc', 'sync_eio', 'spare_enospc', 'read_eio', 'identity_eio'],
