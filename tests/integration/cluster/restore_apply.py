@@ -231,6 +231,47 @@ class Applied(restore_losses.Losses):
         self.apply(losses, *deferred)
         self.assertEqual((refunded, self.cluster.ctl_json("order", "get", order)["refunded_amount"]), (50, 50))
 
+    def test_exchanges_after_a_waiver_refund_as_much_as_the_lost_ones(self):
+        def set_prices(*offers):
+            self.cluster.ctl("sale", "put", "S", *(f"--offer={offer}" for offer in offers))
+
+        def refunds():
+            return [self.cluster.ctl_json("order", "get", order)["refunded_amount"] for order in orders]
+
+        def blockers():
+            return " ".join(row["message"] for row in self.apply(losses, status=FAILURE) if row["result"] == "blocked")
+        self.sale(dict.fromkeys("AXYZVW", 9))
+        set_prices("X=300", "Y=270", "Z=200", "V=200", "W=150")
+        orders = unreported, reported = [self.bought(user, "A") for user in "ab"]
+        self.save()
+        for order, skus in (unreported, "XYZ"), (reported, "XVW"):
+            for sku in skus:
+                order = self.exchange(order, "--line", sku, "--waive-difference")
+        self.assertEqual(refunds(), [50, 100])
+        stock, losses = self.lose()
+        self.cluster.ctl("payment", "refunded", f"pay-{reported}", "--order", reported, "--total", "50", "--currency", "EUR",
+                         "--as-of", "now")
+        set_prices("Y=260")
+        self.assertRegex(blockers(), "(?=.*cost 260 .* must cost 270)(?=.*cost 200 [a-z ,]* must cost 250)")
+        set_prices("Y=270", "V=250")
+        self.assertRegex(blockers(), "cost 150 [a-z ,]* must cost 200")
+        set_prices("W=200")
+        self.apply(losses)
+        self.assertEqual((refunds(), self.stock()), ([50, 100], stock))
+
+    def test_an_exchange_that_only_returns_units_is_not_blocked_by_a_price(self):
+        self.sale({"A": 9})
+        order = self.bought("a", "A", quantity=2)
+        self.save()
+        self.exchange(order, "--line", "A=1")
+        stock, losses = self.lose()
+        self.cluster.ctl("payment", "refunded", f"pay-{order}", "--order", order, "--total", "250", "--currency", "EUR",
+                         "--as-of", "now")
+        message, = (row["message"] for row in self.apply(losses, status=FAILURE) if row["result"] == "blocked")
+        self.assertIn("refund those units by hand", message)
+        refunded = self.cluster.ctl_json("order", "refund", order, "--line", "A=1", "--amount", "0")
+        self.assertEqual((refunded["refunded_amount"], self.stock()), (250, stock))
+
     def test_a_price_that_is_set_for_one_exchange_spoils_no_other(self):
         def ctl(*arguments):
             return self.cluster.ctl_json(*arguments)

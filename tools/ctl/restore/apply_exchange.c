@@ -1,14 +1,17 @@
 /* Checks that a repeated exchange will not record a wrong refund. See apply.h.
  *
  * The cluster computes the refund from the sale's present prices, and adds it to the order's earlier refunds. So the prices must
- * differ by as much as in the lost exchange or, if its refund is already recorded, not at all. That includes a waived difference,
- * which lowers the order's later refunds. Every exchange is checked, because
- * the operator may have changed a price for another row.
+ * differ by as much as in the lost exchange. That includes a waived difference, which lowers the order's later refunds. If the
+ * refund is already recorded, the new units must cost what was paid for the old ones.
+ *
+ * Every exchange is checked, because the operator may have changed a price for another row.
  *
  * An exchange that the cluster will refuse, or has already made, passes the check. Its step reports the outcome. */
 #include <inttypes.h>
 
 #include "proto/format_rules.h"
+#include "proto/record/extras.h"
+#include "proto/record/records.h"
 #include "tools/ctl/restore/apply.h"
 
 #define MANUAL "docs/reference/restore-losses.md"
@@ -103,6 +106,30 @@ static int64_t compare_prices(struct side given, struct side taken)
     return is_even || (difference < 0 && taken.has_staying) ? 0 : difference;
 }
 
+/* Returns the part of this price of the old units that an earlier exchange has waived. The cluster does not refund it. */
+static int64_t find_waived(const Holdfast__Order *old, int64_t price)
+{
+    __extension__ typedef __int128 wide;
+    int64_t goods = record_goods_amount(old);
+    for (size_t i = 0; old->paid_with != 0 && goods > 0 && i < old->n_extras; i++) {
+        if (strcmp(old->extras[i]->label, EXTRA_LABEL_WAIVED) == 0) {
+            int64_t credit = goods + old->extras[i]->amount;
+            return price - (int64_t)((wide)price * credit / goods);
+        }
+    }
+    return 0;
+}
+
+/* Returns by how much the new units must be cheaper than the old ones. */
+static int64_t find_wanted_difference(const struct exchange_check *c, struct side given,
+                                      struct side taken, bool is_recorded)
+{
+    if (is_recorded) {
+        return taken.has_staying ? 0 : find_waived(c->old, given.price);
+    }
+    return sum_listed_lines(c, c->details).price - taken.price;
+}
+
 static json_t *ask_for_price(const struct exchange_check *c, struct side taken, int64_t price)
 {
     if (taken.price_today == price) {
@@ -126,6 +153,13 @@ static json_t *block_second_refund(void)
         "see " MANUAL "#if-the-refund-is-already-recorded");
 }
 
+static json_t *block_return(void)
+{
+    return json_string("the exchange only gives units back, and would now record another refund: "
+                       "leave the row out, and refund those units by hand; "
+                       "see " MANUAL "#if-an-exchange-is-blocked");
+}
+
 /* refunded: the present total of the order that has the payment. */
 static json_t *check_refund(const struct exchange_check *c, const json_t *row, int64_t refunded)
 {
@@ -136,14 +170,19 @@ static json_t *check_refund(const struct exchange_check *c, const json_t *row, i
     }
     const struct side given = sum_held_lines(c), taken = sum_listed_lines(c, c->order);
     int64_t now = compare_prices(given, taken);
-    int64_t then = is_recorded ? 0 : sum_listed_lines(c, c->details).price - taken.price;
+    int64_t wanted = find_wanted_difference(c, given, taken, is_recorded);
     /* An even exchange rounds the prices of the new units down, and refunds nothing. */
-    int64_t wanted = then > 0 && losses_number(row, "amount") == 0 ? 0 : then;
-    if (!taken.is_on_offer || now == wanted || now == then) {
+    bool was_even = wanted > 0 && wanted < taken.units && losses_number(row, "amount") == 0;
+    if (!taken.is_on_offer || now == wanted || (was_even && now == 0)) {
         return NULL;
     }
-    return is_recorded && now > 0 ? block_second_refund()
-                                  : ask_for_price(c, taken, given.price - wanted);
+    if (taken.units == 0) {
+        return block_return();
+    }
+    if (is_recorded && wanted == 0 && now > 0) {
+        return block_second_refund();
+    }
+    return ask_for_price(c, taken, was_even ? given.price : given.price - wanted);
 }
 
 json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, uint32_t format,
