@@ -44,6 +44,7 @@ test('restore-apply', find_program('python3'),
     'Applied.test_lost_kits_hold_back_their_parts', 'Applied.test_an_exchange_records_no_wrong_refund',
     'Applied.test_an_exchange_waives_as_much_as_the_lost_one',
     'Applied.test_exchanges_after_a_waiver_refund_as_much_as_the_lost_ones',
+    'Applied.test_an_exchange_passes_at_a_rounded_price_or_between_free_units',
     'Applied.test_an_exchange_that_only_returns_units_is_not_blocked_by_a_price',
     'Applied.test_a_price_that_is_set_for_one_exchange_spoils_no_other', 'Interrupted.test_lost_exchanges'],
   depends: [format_7, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)

@@ -259,6 +259,22 @@ class Applied(restore_losses.Losses):
         self.apply(losses)
         self.assertEqual((refunds(), self.stock()), ([50, 100], stock))
 
+    def test_an_exchange_passes_at_a_rounded_price_or_between_free_units(self):
+        self.sale(dict.fromkeys("AVFG", 9))
+        orders = rounded, free = self.bought("a", "A"), self.bought("b", "F")
+        self.cluster.ctl("sale", "put", "S", "--offer=V=60", "--offer=F=0", "--offer=G=0")
+        self.save()
+        self.exchange(rounded, "--line", "V=3")
+        self.exchange(free, "--line", "G")
+        stock, losses = self.lose()
+        self.cluster.ctl("payment", "refunded", f"pay-{rounded}", "--order", rounded, "--total", "70", "--currency", "EUR",
+                         "--as-of", "now")
+        for price, status in (83, FAILURE), (85, FAILURE), (84, OK):
+            self.cluster.ctl("sale", "put", "S", f"--offer=V={price}")
+            self.apply(losses, status=status)
+        refunds = [self.cluster.ctl_json("order", "get", order)["refunded_amount"] for order in orders]
+        self.assertEqual((refunds, self.stock()), ([70, 0], stock))
+
     def test_an_exchange_that_only_returns_units_is_not_blocked_by_a_price(self):
         self.sale({"A": 9})
         order = self.bought("a", "A", quantity=2)

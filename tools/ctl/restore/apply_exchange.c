@@ -171,9 +171,12 @@ static json_t *check_refund(const struct exchange_check *c, const json_t *row, i
     const struct side given = sum_held_lines(c), taken = sum_listed_lines(c, c->order);
     int64_t now = compare_prices(given, taken);
     int64_t wanted = find_wanted_difference(c, given, taken, is_recorded);
-    /* An even exchange rounds the prices of the new units down, and refunds nothing. */
-    bool was_even = wanted > 0 && wanted < taken.units && losses_number(row, "amount") == 0;
-    if (!taken.is_on_offer || now == wanted || (was_even && now == 0)) {
+    /* An even exchange refunds nothing, although its new units are rounded down or free. */
+    bool was_even = wanted > 0 && (wanted < taken.units || taken.price == 0) &&
+                    losses_number(row, "amount") == 0;
+    /* Several units cannot cost every total, and a higher one is not refunded either. */
+    bool is_rounded_up = is_recorded && now < wanted && wanted - now < taken.units;
+    if (!taken.is_on_offer || now == wanted || (was_even && now == 0) || is_rounded_up) {
         return NULL;
     }
     if (taken.units == 0) {
