@@ -21,6 +21,7 @@ FUNCTIONS = """SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 
     ORDER BY oid::regprocedure::text"""
 UNLIMITED = """SELECT count(*) FROM pg_inherits JOIN pg_attribute ON attrelid = inhrelid
     WHERE inhparent = 'holdfast.outbox'::regclass AND attnum > 0 AND coalesce(attstattarget, -1) NOT BETWEEN 0 AND 10"""
+RESTORES = "SELECT obj_description('holdfast.watermark'::regclass, 'pg_class')"  # the clusters that a restore has replaced
 
 
 def schema(url: str) -> list[str]:
@@ -69,7 +70,11 @@ def main() -> None:
         for name, url in others.items():
             server.sql("""CREATE OR REPLACE FUNCTION holdfast.part_name(of_table text, of_shard integer) RETURNS text
                 LANGUAGE sql AS 'SELECT NULL'; COMMENT ON TABLE holdfast.schema_migrations IS 'of another release'""", url)
-            differences = "\n".join(difflib.unified_diff(expected, migrate(url), "a new database", name, lineterm="", n=1))
+            restores = server.sql(RESTORES, url)
+            migrated = migrate(url)
+            if restores:  # This comment is data, which the migration must keep.
+                migrated.remove(f"COMMENT ON TABLE holdfast.watermark IS '{restores}';")
+            differences = "\n".join(difflib.unified_diff(expected, migrated, "a new database", name, lineterm="", n=1))
             assert not differences, differences
             assert server.sql(UNLIMITED, url) == "0", name
             print(f"{name}: as a new database", flush=True)
