@@ -27,6 +27,7 @@ import peers
 from measure import TOP, Cluster, Sizes, bench_rate, cluster, is_outcome
 
 PAUSE_MS = 50      # people who refresh ask again after this
+NETWORK_SEGMENT_BYTES = 1400
 NOT_COPIED = {"server", "date", "content-length", "content-type", "connection", "transfer-encoding"}
 
 
@@ -132,7 +133,12 @@ def bad_clients(c: Cluster, count: int, grown: list[float]) -> Iterator[None]:
     request = b"GET /openapi.json HTTP/1.1\r\nHost: x\r\n\r\n"
     before, sockets = memory_mb(c), []
     for i in range(count):
-        s = socket.create_connection(("127.0.0.1", port), 10, (f"127.0.2.{1 + i % 100}", 0))
+        s = socket.socket()
+        # With loopback's large segments, the kernel would buffer megabytes for each client that does not read.
+        s.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, NETWORK_SEGMENT_BYTES)
+        s.settimeout(10)
+        s.bind((f"127.0.2.{1 + i % 100}", 0))
+        s.connect(("127.0.0.1", port))
         s.settimeout(0.001)
         sockets.append(s)
         with contextlib.suppress(OSError):
