@@ -7,7 +7,7 @@ Two clusters run side by side, each with three nodes, a gateway and no PostgreSQ
 turns under an open-loop load, and each figure is the median of the turns. The lag is sampled from outside: the time
 from seeing an index committed to seeing a node report it as saved. The first snapshot is not measured; to include
 snapshots and their verification, pass a short --snapshot-every. Nothing else should run on the machine.
-Exits with status 1 if an outcome is wrong or the backup fails its verification.
+Exits with status 1 if an acknowledged order is missing or the backup fails its verification.
 """
 import argparse
 import collections
@@ -69,8 +69,7 @@ def take_turn(cluster: measure.Cluster, service: int | None,
 
     before = used_s()
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        load = pool.submit(cluster.measure, "orders", "--connections", 64, "--duration", f"{options.seconds}s",
-                           "--rate", options.rate)
+        load = pool.submit(cluster.steady_orders, options.rate, options.seconds)
         lags = sample_lag(cluster, load, service is not None)
     result = load.result()
     cluster_us, service_us = ((after - earlier) * 1e6 / result["answers"]["OK"] for after, earlier in zip(used_s(), before))

@@ -47,8 +47,7 @@ def main() -> None:
             try:
                 assert service.stderr is not None
                 wait_for_cycle(service.stderr)
-                orders = cluster.measure("orders", "--connections", 64, "--duration", f"{options.seconds}s",
-                                         "--rate", options.rate)["answers"]["OK"]
+                orders = cluster.steady_orders(options.rate, options.seconds)["answers"]["OK"]
                 cluster.drain()
                 if time.monotonic() > due - 2:
                     raise SystemExit("The second cycle began before PostgreSQL had all orders; lower --rate")
