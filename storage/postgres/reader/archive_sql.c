@@ -44,9 +44,9 @@ enum column {
     "r,"                                                                                           \
     " jsonb_array_elements(r.units) u WHERE NOT r.restocked) END AS units OFFSET 0) c ON true"
 
-/* A list does not join the payments. */
+/* A list does not join the payments. The argument is the order's shard. */
 #define OUTCOME_SQL                                                                                \
-    "(SELECT outcome FROM holdfast.payments WHERE order_id = o.id AND shard = o.shard"             \
+    "(SELECT outcome FROM holdfast.payments WHERE order_id = o.id AND shard = %s"                  \
     " AND outcome IN ('paid', 'refund_due') ORDER BY sequence DESC LIMIT 1)"
 
 /* The fields come as JSON, in which what an older schema lacks is just not there. */
@@ -210,15 +210,19 @@ static void put_page_rows(const struct archive_question *q, struct text *sql)
     if (f->to_ms != 0) {
         put_time(sql, "created_at", "<", f->to_ms);
     }
-    text_appendf(sql,
-                 " ORDER BY id DESC LIMIT %u) o%s"
-                 " LEFT JOIN LATERAL (SELECT l.line, l AS order_line, %s AS consumed"
-                 " FROM holdfast.order_lines l WHERE l.order_id = o.id AND l.shard = o.shard",
-                 q->limit, q->with_consumed ? CONSUMED_SQL(OUTCOME_SQL) : "",
-                 q->with_consumed ? "c.units ->> l.sku" : "0");
+    text_appendf(sql, " ORDER BY id DESC LIMIT %u) o", q->limit);
+    /* A user's orders are in one shard. Given its number, PostgreSQL plans for that partition alone. */
+    char shard[16] = "o.shard";
     if (f->user.len > 0) {
-        text_appendf(sql, " AND l.shard = %u", q->shard);
+        snprintf(shard, sizeof shard, "%u", q->shard);
     }
+    if (q->with_consumed) {
+        text_appendf(sql, CONSUMED_SQL(OUTCOME_SQL), shard);
+    }
+    text_appendf(sql,
+                 " LEFT JOIN LATERAL (SELECT l.line, l AS order_line, %s AS consumed"
+                 " FROM holdfast.order_lines l WHERE l.order_id = o.id AND l.shard = %s",
+                 q->with_consumed ? "c.units ->> l.sku" : "0", shard);
     text_appendf(sql, " OFFSET 0) y ON true ORDER BY o.id DESC, y.line LIMIT %d",
                  ORDER_PAGE_LINES_MAX + 1);
 }

@@ -303,6 +303,29 @@ static void test_old_ones_elsewhere(void **unused)
     event_source_close(&source);
 }
 
+/* Planning is most of the cost of a user's list, and PostgreSQL locks each partition that it plans for. */
+static void test_a_users_list_opens_one_shard(void **unused)
+{
+    (void)unused;
+    char url[160];
+    struct event_source source;
+    write_events(&source, url, sizeof url);
+    const struct archive_question q = {
+        .filter.user = STR_LITERAL("u"), .shard = 3, .limit = 10, .with_consumed = true};
+    struct text query = TEXT_INIT;
+    text_appendf(&query, "BEGIN;");
+    archive_write_sql(&q, &(struct archive_session){0}, DEADLINE_MS, &query);
+    PGconn *c = pg_fixture_connect(url);
+    PQclear(pg_fixture_query(c, text_cstring(&query)));
+    assert_int_equal(pg_fixture_number(c, "SELECT count(DISTINCT pg_get_expr(relpartbound, oid))"
+                                          " FROM pg_locks JOIN pg_class ON oid = relation"
+                                          " WHERE pid = pg_backend_pid()"),
+                     1);
+    PQfinish(c);
+    text_close(&query);
+    event_source_close(&source);
+}
+
 /* An order is read by a prepared statement, which survives a migration and is prepared again in a new session. */
 static void test_plans_are_kept(void **unused)
 {
@@ -488,6 +511,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_every_order),
         cmocka_unit_test(test_lists),
         cmocka_unit_test(test_old_ones_elsewhere),
+        cmocka_unit_test(test_a_users_list_opens_one_shard),
         cmocka_unit_test(test_plans_are_kept),
         cmocka_unit_test(test_a_database_that_cannot_know),
         cmocka_unit_test(test_server_goes_and_comes),
