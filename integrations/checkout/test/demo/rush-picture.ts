@@ -9,8 +9,8 @@ import { launch, newPage } from "../support/browser.js"
 const FILE = process.argv[2] ?? assert.fail("usage: rush-picture.js FILE.png")
 /** As high as the README's other pictures, so that they fit side by side. */
 const VIEWPORT = { width: 1120, height: 776 }
-const RUSH = ["--people", "70000", "--units", "60000", "--lead", "20s", "--within", "80s", "--patience", "5s", "--kill-leader"]
-const PICTURE_AFTER_OPENING_MS = 65_000
+const RUSH = ["--people", "95000", "--units", "76000", "--lead", "20s", "--within", "90s", "--patience", "5s", "--kill-leader"]
+const PICTURE_AFTER_OPENING_MS = 36_000
 
 async function openDashboard(browser: Browser, demo: Demo): Promise<Page> {
     const page = await newPage(browser, [], { locale: "en-GB", viewport: VIEWPORT, deviceScaleFactor: 2 })
