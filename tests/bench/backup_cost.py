@@ -7,7 +7,7 @@ Two clusters run side by side, each with three nodes, a gateway and no PostgreSQ
 turns under an open-loop load, and each figure is the median of the turns. The lag is sampled from outside: the time
 from seeing an index committed to seeing a node report it as saved. The first snapshot is not measured; to include
 snapshots and their verification, pass a short --snapshot-every. Nothing else should run on the machine.
-Exits with status 1 if an acknowledged order is missing or the backup fails its verification.
+Exits with status 1 if a cluster has fewer orders than it acknowledged, or if the backup fails its verification.
 """
 import argparse
 import collections

@@ -88,6 +88,8 @@ class Cluster:
         placed = self.placed_in_all_sales() - before
         if placed < result["answers"]["OK"]:
             raise SystemExit(f"WRONG: the cluster has {placed} new orders, but the answers were {result['answers']}")
+        if set(result["answers"]) != {"OK"}:
+            print(f"Not every order succeeded: {result['answers']}", file=sys.stderr)
         return result
 
     def placed_in_all_sales(self):
