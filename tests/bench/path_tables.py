@@ -1,5 +1,6 @@
 """Turns the results of whole_path.py into tables."""
 import json
+import math
 import re
 import statistics
 from collections.abc import Callable, Iterator, Sequence
@@ -51,6 +52,18 @@ def ratios(ours: Sequence[Run], theirs: Sequence[Run], unit: str = "×", of: Cal
     return f"{statistics.median(found):.2f} {unit}" + f" ({found[0]:.2f}–{found[-1]:.2f})" * (with_range and len(found) > 1)
 
 
+def ratio_with_interval(ours: Sequence[Run], theirs: Sequence[Run], of: Callable[[Run], float]) -> str:
+    """The median of the ratios of the rounds, and its 95% confidence interval by the sign test.
+
+    Unlike the range, it narrows with more rounds. Nine rounds are the fewest that leave out the lowest and the highest."""
+    found = sorted(of(a) / of(b) for a, b in zip(ours, theirs))
+    rounds = len(found)
+    beyond = [k for k in range(rounds) if 2 * sum(math.comb(rounds, i) for i in range(k + 1)) <= 0.05 * 2**rounds]
+    if not beyond:
+        raise SystemExit(f"{rounds} rounds are too few for a confidence interval, which needs six")
+    return f"{statistics.median(found):.2f} × ({found[beyond[-1]]:.2f}–{found[-1 - beyond[-1]]:.2f})"
+
+
 def in_parts(runs: Sequence[Run]) -> str:
     parts = processes(runs)
     digits = 0 if sum(parts.values()) >= 200 else 1
@@ -97,8 +110,10 @@ def relative(results: Results) -> str:
     for title, (part, names) in COMPARED.items():
         other = list(names)[-1]
         pair = results["parts"][part]["holdfast"], results["parts"][part][other]
-        rows.append([title, names[other], *(ratios(*pair, of=of) for of in (itemgetter("rate"), itemgetter("p99_ms"), cpu))])
-    return table(("Workload", "holdfast relative to", "Rate", "p99", "CPU time"), rows)
+        rows.append([title, names[other],
+                     *(ratio_with_interval(*pair, of) for of in (itemgetter("rate"), itemgetter("p99_ms"), cpu))])
+    return table(("Workload", "holdfast relative to", "Rate (95% confidence interval)", "p99 (likewise)", "CPU time (likewise)"),
+                 rows)
 
 
 def used_by(name: str) -> Callable[[Run], float]:
@@ -190,12 +205,12 @@ def conditions(results: Results) -> str:
 def headline(results: Results) -> str:
     def row(title: str, part: str, other: str, shown: Callable[[Sequence[Run]], str], of: Callable[[Run], float]) -> list[str]:
         ours, theirs = results["parts"][part]["holdfast"], results["parts"][part][other]
-        return [title, shown(ours), shown(theirs), ratios(ours, theirs, of=of)]
+        return [title, shown(ours), shown(theirs), ratio_with_interval(ours, theirs, of)]
 
     def total(runs: Sequence[Run]) -> str:
         return in_parts(runs).partition(" = ")[0]
 
-    return table(("", "holdfast", RIVAL, "Ratio (range of the rounds)"), [
+    return table(("", "holdfast", RIVAL, "Median ratio of the rounds (95% confidence interval)"), [
         row("Orders per second", "multiplexed", "rival", rate, itemgetter("rate")),
         row("p99 at that rate", "multiplexed", "rival", p99, itemgetter("p99_ms")),
         row("CPU time per order", "multiplexed", "rival", total, cpu),

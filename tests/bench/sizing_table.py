@@ -35,6 +35,6 @@ def sizing(results: Results) -> str:
         leader_s = round(decided * us["order"]["leader"] / 1e6, 3)
         rows.append([shown, *map(rounded, requests.values()), f"{math.ceil(2 * gateway_us / 1e6):,}",
                      f"{leader_s:.2g} s" + " (saturated)" * (leader_s >= 1), f"{decided * us['order']['PostgreSQL'] / 1e6:.2g} s",
-                     f"{math.ceil(2 * leader_s) + 1} cores, {round(4 + 0.15 * people / 1e6 + 0.49)} GB"])
+                     f"{math.ceil(2 * leader_s) + 1} cores, {math.ceil(4 + 0.15 * max(people / 1e6 - 4, 0))} GB"])
     return table(("People", "Polls", "Refusals", "Status requests", "Orders", "Gateway cores", "Leader's CPU time",
                   "PostgreSQL's CPU time", "Each of three nodes"), rows)

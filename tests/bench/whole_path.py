@@ -15,7 +15,7 @@ plain        an order and a refusal over plain HTTP
 pipelined    orders with 16 requests pipelined, which shows the gateway's own code
 batch        orders in batches of 1,000
 
-Without names: all, in about ten minutes. Contenders take turns, and every turn is verified. --than: another build takes turns
+Without names: all, in two minutes a round. Contenders take turns, and every turn is verified. --than: another build takes turns
 in place of the rival. --short: a moment of each, which shows that it works, not how fast. --out: the file for path_report.py.
 The build needs the target tests/bench/http_load. Nothing else should run on the machine meanwhile.
 """
@@ -292,7 +292,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--build", type=lambda text: pathlib.Path(text).resolve(), default=measure.TOP / "build-demo")
     parser.add_argument("--than", type=lambda text: pathlib.Path(text).resolve())
     parser.add_argument("--seconds", type=int, default=3)
-    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--short", action="store_true")
     parser.add_argument("--out", type=pathlib.Path)
     parser.add_argument("parts", nargs="*", default=list(PARTS))
