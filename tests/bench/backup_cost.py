@@ -7,12 +7,13 @@ Two clusters run side by side, each with three nodes, a gateway and no PostgreSQ
 turns under an open-loop load, and each figure is the median of the turns. The lag is sampled from outside: the time
 from seeing an index committed to seeing a node report it as saved. The first snapshot is not measured; to include
 snapshots and their verification, pass a short --snapshot-every. Nothing else should run on the machine.
-Exits with status 1 if a cluster has fewer orders than it acknowledged, or if the backup fails its verification.
+Exits with status 1 if an outcome is wrong or the backup fails its verification.
 """
 import argparse
 import collections
 import concurrent.futures
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -22,13 +23,14 @@ import subprocess
 import sys
 import time
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import measure
 import peers
 
 SAMPLE_S = 0.1
 INDEXES = re.compile(r"^holdfast_(raft_commit|backup_saved)_index (\S+)$", re.MULTILINE)
+FIGURES = re.compile(r"answered +(?P<rate>\d+)/s.* p50 (?P<p50>\S+).* p99 (?P<p99>\S+).* OK (?P<orders>\d+)", re.DOTALL)
 
 
 def read_indexes(cluster: measure.Cluster) -> dict[str, float]:
@@ -67,15 +69,25 @@ def take_turn(cluster: measure.Cluster, service: int | None,
     def used_s() -> tuple[float, float]:
         return sum(map(peers.used_s, pids)), service_s(service) if service else 0
 
+    def wait_for_load(output: Iterable[str]) -> tuple[str, tuple[float, float]]:
+        """holdfast-bench prints its figures before it lists and checks the orders, which must not count as their cost."""
+        return "".join(itertools.takewhile(lambda line: line != "outcome\n", output)), used_s()
+
+    command = [str(cluster.bench), "orders", "--state", f"{cluster.dir}/demo.json", "--connections", "64",
+               "--duration", f"{options.seconds}s", "--rate", str(options.rate)]
     before = used_s()
-    with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        load = pool.submit(cluster.steady_orders, options.rate, options.seconds)
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as bench, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        assert bench.stdout is not None
+        load = pool.submit(wait_for_load, bench.stdout)
         lags = sample_lag(cluster, load, service is not None)
-    result = load.result()
-    cluster_us, service_us = ((after - earlier) * 1e6 / result["answers"]["OK"] for after, earlier in zip(used_s(), before))
-    return {"orders_per_second": result["answered_per_second"], "cluster_us_per_order": cluster_us,
-            "service_us_per_order": service_us,
-            "p50_ms": result["latency_ms"]["p50"], "p99_ms": result["latency_ms"]["p99"]}, lags
+        printed, after = load.result()
+        checks = bench.stdout.read()
+    figures = FIGURES.search(printed)
+    if bench.returncode != 0 or not figures:
+        raise SystemExit(f"WRONG:\n{printed}{checks}")
+    cluster_us, service_us = ((later - earlier) * 1e6 / int(figures["orders"]) for later, earlier in zip(after, before))
+    return {"orders_per_second": float(figures["rate"]), "cluster_us_per_order": cluster_us, "service_us_per_order": service_us,
+            "p50_ms": float(figures["p50"]), "p99_ms": float(figures["p99"])}, lags
 
 
 @contextlib.contextmanager

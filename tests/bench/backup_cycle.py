@@ -36,7 +36,7 @@ def main() -> None:
     options = parser.parse_args()
     if options.short:
         measure.Sizes.shorten(options)
-    interval_s = 2 * options.seconds + 30
+    interval_s = 6 * options.seconds + 30  # holdfast-bench takes longer to list and check the orders than to place them.
     with measure.cluster(options.build.resolve()) as cluster:
         state = cluster.state
         command = [cluster.ctl, "backup", "run", f"{cluster.dir}/backup", "--snapshot-every", f"{interval_s}s",
@@ -47,7 +47,8 @@ def main() -> None:
             try:
                 assert service.stderr is not None
                 wait_for_cycle(service.stderr)
-                orders = cluster.steady_orders(options.rate, options.seconds)["answers"]["OK"]
+                orders = cluster.measure("orders", "--connections", 64, "--duration", f"{options.seconds}s",
+                                         "--rate", options.rate)["answers"]["OK"]
                 cluster.drain()
                 if time.monotonic() > due - 2:
                     raise SystemExit("The second cycle began before PostgreSQL had all orders; lower --rate")

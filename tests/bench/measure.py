@@ -81,20 +81,6 @@ class Cluster:
             raise SystemExit(f"WRONG: {' '.join(map(str, arguments))}\n{done.stdout}\n{done.stderr}")
         return json.loads(done.stdout)
 
-    def steady_orders(self, rate, seconds):
-        """Places orders in an open loop and counts them. Listing them, as holdfast-bench would, takes longer than the load."""
-        before = self.placed_in_all_sales()
-        result = self.measure("orders", "--connections", 64, "--duration", f"{seconds}s", "--rate", rate, "--no-check")
-        placed = self.placed_in_all_sales() - before
-        if placed < result["answers"]["OK"]:
-            raise SystemExit(f"WRONG: the cluster has {placed} new orders, but the answers were {result['answers']}")
-        if set(result["answers"]) != {"OK"}:
-            print(f"Not every order succeeded: {result['answers']}", file=sys.stderr)
-        return result
-
-    def placed_in_all_sales(self):
-        return sum(sale["orders_placed"] for sale in json.loads(self.control("sale", "list", "--all", "-o", "json")))
-
     def drain(self):
         """Waits until PostgreSQL has everything, so that one run's events cost the next one nothing."""
         for _ in range(1200):
