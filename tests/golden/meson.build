@@ -45,5 +45,5 @@ foreach data_format : data_formats
 endforeach
 # What holdfastctl of each release in cli_script.py printed for programs.
 test('golden-cli', find_program('python3'), args: [files('cli.py'), meson.project_build_root()],
-  suite: 'upgrade', priority: 1, timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
+  suite: 'upgrade', priority: 2, timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
 test('golden-columns', find_program('python3'), args: files('columns.py'), suite: 'tidy')

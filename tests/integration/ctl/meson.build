@@ -66,7 +66,7 @@ test('ctl-recover', find_program('python3'), args: [files('recover.py'), meson.p
 rollback_sample = ['hold_and_recovery', 'sold_while_the_database_was_away', 'overruled_with_the_backup_elsewhere',
   'three_hosts_with_the_backup']
 test('ctl-rollback', find_program('python3'), args: [files('rollback.py'), meson.project_build_root(), rollback_sample],
-  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', priority: 1, timeout: 600)
 test('ctl-rollback-cases', find_program('python3'),
   args: [files('rollback.py'), meson.project_build_root(), '--except', rollback_sample],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
