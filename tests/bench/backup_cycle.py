@@ -11,6 +11,7 @@ import argparse
 import json
 import pathlib
 import subprocess
+import sys
 import time
 from collections.abc import Iterable
 
@@ -47,8 +48,11 @@ def main() -> None:
             try:
                 assert service.stderr is not None
                 wait_for_cycle(service.stderr)
-                orders = cluster.measure("orders", "--connections", 64, "--duration", f"{options.seconds}s",
-                                         "--rate", options.rate)["answers"]["OK"]
+                answers = cluster.measure("orders", "--connections", 64, "--duration", f"{options.seconds}s",
+                                          "--rate", options.rate)["answers"]
+                if set(answers) != {"OK"}:
+                    print(f"Not every order succeeded: {answers}", file=sys.stderr)
+                orders = answers["OK"]
                 cluster.drain()
                 if time.monotonic() > due - 2:
                     raise SystemExit("The second cycle began before PostgreSQL had all orders; lower --rate")
