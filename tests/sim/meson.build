@@ -57,6 +57,9 @@ test('sim finds clocks', sim, suite: 'sim-long', timeout: 300,
 # The seed has this course only with the messages of a leader that resends entries.
 test('sim two leaders with different times', sim, suite: 'sim', timeout: 300,
   args: ['--machine', 'engine', '--seed', '2001592', '--disable-guard', 'n15', '--quiet'])
+# A leader stalls between its fence and its read of the watermarks, and then finds its successor's events.
+test('sim deposed leader finds later events', sim, suite: 'sim', timeout: 300,
+  args: ['--machine', 'engine', '--drops', '--seed', '6000776', '--quiet'])
 # And what a log does that cuts off what it should refuse, and a leader that stays on a stuck disk.
 test('sim finds recovery', sim, suite: 'sim', timeout: 300,
   args: ['--disable-guard', 'recovery', '--count', '60', '--expect-violation', '--quiet'])

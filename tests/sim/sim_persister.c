@@ -331,12 +331,24 @@ bool sim_persister_is_own(const struct sim_event *e)
     return e->kind == SIM_PERSISTER && (e->a == PERSISTER_STEP || e->a == PERSISTER_DELIVERY);
 }
 
-/* No simulated fault rolls the nodes back, so this finding would stop a healthy cluster. */
+static bool has_successor(const struct sim_history *h, uint64_t term)
+{
+    for (uint64_t later = term + 1; later < h->leaders_capacity; later++) {
+        if (h->leaders[later] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No simulated fault rolls the nodes back, so either finding would stop a healthy cluster. Only a deposed leader may see
+ * its successor's fence or events: no majority confirms it, so it begins no hold (two_histories.h). */
 static void check_one_history(struct sim_node *n)
 {
     struct persister_status status;
     if (n->sim->options.database_guards_off == 0 &&
-        persist_driver_get_status(n->persister->driver, 0, &status) && status.ahead) {
+        persist_driver_get_status(n->persister->driver, 0, &status) &&
+        (status.ahead || status.fenced) && !has_successor(&n->sim->history, n->persister->term)) {
         sim_violation(n->sim, "a leader takes its database for another history: %s", status.error);
     }
 }
