@@ -524,6 +524,48 @@ static void test_next_sale_keeps_its_stock(void **state)
     }
 }
 
+/* So much of the payment has gone back to the buyer by now. */
+static enum order_status report_chargeback(uint64_t id, const char *payment, int64_t amount)
+{
+    wait_ms(1);
+    succeed("pay", (struct command){.kind = COMMAND_PAYMENT_REFUNDED,
+                                    .payment_refunded = {.payment = str_from(payment),
+                                                         .order = id,
+                                                         .amount = amount,
+                                                         .currency = "EUR",
+                                                         .reason = STR_LITERAL("chargeback"),
+                                                         .as_of_ms = now_ms}});
+    return (enum order_status)trial.reply.order_status;
+}
+
+static void test_won_dispute_uses_no_leftover(void **state)
+{
+    (void)state;
+    for (int left_over = 0; left_over <= 1; left_over++) {
+        struct command_sale d = begin_in_format_6(2);
+        put(&d);
+        uint64_t late = reserve("u:ann", units(1, "A"));
+        wait_ms(TIMEOUT_MS);
+        uint64_t returned = buy("u:bob", units(1, "A"), nothing);
+        uint64_t disputed = buy("u:cy", units(1, "A"), nothing);
+        char payment[16];
+        snprintf(payment, sizeof payment, "key-%u", script.count - 1);
+        control(COMMAND_SALE_CLOSE);
+        d = usual_sale("next");
+        d.opens_ms = CLOSES_MS / 2;
+        put(&d);
+        assert_int_equal(report_chargeback(disputed, payment, 1000), ORDER_REFUNDED);
+        deliver("A", 5);
+        if (left_over) {
+            succeed(STAFF, (struct command){.kind = COMMAND_ORDER_REFUND,
+                                            .order_refund = {.order = returned, .restock = true}});
+        }
+        assert_int_equal(report_chargeback(disputed, payment, 0), ORDER_PAID);
+        assert_int_equal(pay(late, 1000), ORDER_PAID);
+        expect(ORDER_NEXT_SALE, left_over ? 0 : RULE(ORDER_NEXT_SALE));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -542,6 +584,7 @@ int main(void)
         cmocka_unit_test(test_limits_outlast_the_retention),
         cmocka_unit_test(test_pause_keeps_the_hold),
         cmocka_unit_test(test_next_sale_keeps_its_stock),
+        cmocka_unit_test(test_won_dispute_uses_no_leftover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -127,8 +127,12 @@ void leftovers_note_taken(struct fairness *f, struct str sale, const struct take
         if (!taker->leftovers[pool].has_stopped) {
             continue;
         }
+        /* A won dispute brings its units back into the stock, so it takes no free ones. */
+        int64_t units = taken->items[i].units;
+        int64_t brought = larger(f->pools[pool].received - f->pools[pool].received_before, 0);
+        units -= smaller(larger(units, 0), brought);
         for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
-            note_units(s, pool, taken->items[i].units, s == taker);
+            note_units(s, pool, units, s == taker);
         }
     }
 }
