@@ -538,31 +538,69 @@ static enum order_status report_chargeback(uint64_t id, const char *payment, int
     return (enum order_status)trial.reply.order_status;
 }
 
-static void test_won_dispute_uses_no_leftover(void **state)
+/* A closed sale without free units, whose SKU the next sale offers. */
+struct sold_out_sale {
+    uint64_t late, paid, disputed;
+    char disputed_payment[16];
+};
+
+static struct sold_out_sale sell_out_and_close(void)
+{
+    struct sold_out_sale s;
+    struct command_sale d = begin_in_format_6(2);
+    put(&d);
+    s.late = reserve("u:ann", units(1, "A"));
+    wait_ms(TIMEOUT_MS);
+    s.paid = buy("u:bob", units(1, "A"), nothing);
+    s.disputed = buy("u:cy", units(1, "A"), nothing);
+    snprintf(s.disputed_payment, sizeof s.disputed_payment, "key-%u", script.count - 1);
+    control(COMMAND_SALE_CLOSE);
+    d = usual_sale("next");
+    d.opens_ms = CLOSES_MS / 2;
+    put(&d);
+    return s;
+}
+
+static void test_dispute_leaves_the_leftover_unchanged(void **state)
 {
     (void)state;
-    for (int left_over = 0; left_over <= 1; left_over++) {
-        struct command_sale d = begin_in_format_6(2);
-        put(&d);
-        uint64_t late = reserve("u:ann", units(1, "A"));
-        wait_ms(TIMEOUT_MS);
-        uint64_t returned = buy("u:bob", units(1, "A"), nothing);
-        uint64_t disputed = buy("u:cy", units(1, "A"), nothing);
-        char payment[16];
-        snprintf(payment, sizeof payment, "key-%u", script.count - 1);
-        control(COMMAND_SALE_CLOSE);
-        d = usual_sale("next");
-        d.opens_ms = CLOSES_MS / 2;
-        put(&d);
-        assert_int_equal(report_chargeback(disputed, payment, 1000), ORDER_REFUNDED);
-        deliver("A", 5);
-        if (left_over) {
-            succeed(STAFF, (struct command){.kind = COMMAND_ORDER_REFUND,
-                                            .order_refund = {.order = returned, .restock = true}});
+    for (int variant = 0; variant < 4; variant++) {
+        bool is_left_over = (variant & 1) != 0, delivers_first = (variant & 2) != 0;
+        struct sold_out_sale s = sell_out_and_close();
+        if (delivers_first) {
+            deliver("A", 5);
         }
-        assert_int_equal(report_chargeback(disputed, payment, 0), ORDER_PAID);
-        assert_int_equal(pay(late, 1000), ORDER_PAID);
-        expect(ORDER_NEXT_SALE, left_over ? 0 : RULE(ORDER_NEXT_SALE));
+        assert_int_equal(report_chargeback(s.disputed, s.disputed_payment, 1000), ORDER_REFUNDED);
+        if (!delivers_first) {
+            deliver("A", 5);
+        }
+        if (is_left_over) {
+            succeed(STAFF, (struct command){.kind = COMMAND_ORDER_REFUND,
+                                            .order_refund = {.order = s.paid, .restock = true}});
+        }
+        assert_int_equal(report_chargeback(s.disputed, s.disputed_payment, 0), ORDER_PAID);
+        assert_int_equal(pay(s.late, 1000), ORDER_PAID);
+        expect(ORDER_NEXT_SALE, is_left_over ? 0 : RULE(ORDER_NEXT_SALE));
+    }
+}
+
+static void test_written_off_unit_is_left_over_once_restocked(void **state)
+{
+    (void)state;
+    for (int restocked = 0; restocked <= 1; restocked++) {
+        struct sold_out_sale s = sell_out_and_close();
+        deliver("A", 5);
+        assert_int_equal(report_chargeback(s.disputed, s.disputed_payment, 1000), ORDER_REFUNDED);
+        if (restocked) {
+            succeed(STAFF, (struct command){.kind = COMMAND_ORDER_REFUND,
+                                            .order_refund = {.order = s.disputed,
+                                                             .lines_count = 1,
+                                                             .lines = {units(1, "A")},
+                                                             .no_money = true,
+                                                             .restock = true}});
+        }
+        assert_int_equal(pay(s.late, 1000), ORDER_PAID);
+        expect(ORDER_NEXT_SALE, restocked ? 0 : RULE(ORDER_NEXT_SALE));
     }
 }
 
@@ -584,7 +622,8 @@ int main(void)
         cmocka_unit_test(test_limits_outlast_the_retention),
         cmocka_unit_test(test_pause_keeps_the_hold),
         cmocka_unit_test(test_next_sale_keeps_its_stock),
-        cmocka_unit_test(test_won_dispute_uses_no_leftover),
+        cmocka_unit_test(test_dispute_leaves_the_leftover_unchanged),
+        cmocka_unit_test(test_written_off_unit_is_left_over_once_restocked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

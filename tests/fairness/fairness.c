@@ -107,9 +107,10 @@ void *array_grow(void *items, size_t count, size_t item_size)
     return grown;
 }
 
-/* Reads the state, and checks the rules that hold at all times. */
-static void observe(struct fairness *f, bool staff_changed_stock)
+/* Reads the state, and checks the rules that hold at all times. changed_order: that of the last command, or 0. */
+static void observe(struct fairness *f, bool staff_changed_stock, uint64_t changed_order)
 {
+    struct order_view order;
     entries_read(f);
     for (size_t i = 0; i < f->entries_count; i++) {
         if (f->entries[i].state == ENTRY_ORDERED) {
@@ -119,6 +120,9 @@ static void observe(struct fairness *f, bool staff_changed_stock)
     pools_read(f);
     leftovers_begin(f);
     ledger_update(f);
+    if (changed_order != 0 && engine_get_order(f->engine, changed_order, &order)) {
+        leftovers_note_write_offs(f, order.sale);
+    }
     leftovers_end(f, staff_changed_stock);
     holds_check(f);
 }
@@ -228,7 +232,7 @@ static void check_success(struct fairness *f, const struct reply *reply)
                               1ull << COMMAND_FORMAT_RAISE;
     bool is_new = !ledger_has(f, reply->order);
     note_success(f, reply);
-    observe(f, (of_stock >> f->command.kind & 1) != 0);
+    observe(f, (of_stock >> f->command.kind & 1) != 0, reply->order);
     if ((of_orders >> f->command.kind & 1) != 0) {
         check_order_command(f, reply, is_new);
     } else if ((of_staff >> f->command.kind & 1) != 0) {
@@ -240,10 +244,10 @@ static void check_success(struct fairness *f, const struct reply *reply)
 static void check_refusal(struct fairness *f, const struct reply *reply)
 {
     if (f->command.kind == COMMAND_ORDER_EXCHANGE) {
-        observe(f, false);
+        observe(f, false, 0);
         refusals_check_exchange(f, reply);
     } else if (reply->result == RESULT_SOLD_OUT) {
-        observe(f, false);
+        observe(f, false, 0);
         progress_check_refusal(f);
     }
 }
@@ -306,7 +310,7 @@ void fairness_apply(struct fairness *f, struct engine *e, uint64_t index, const 
     read_next_command(f);
     engine_apply(e, index, batch, size, observe_reply, f);
     if (engine_initialized(e)) {
-        observe(f, false);
+        observe(f, false, 0);
         check_turns(f);
         progress_check_entries(f);
         if (has_room_for_orders(e)) {

@@ -231,9 +231,10 @@ struct totals ledger_count(const struct fairness *f, const struct holding *like,
 /* ---- leftovers.c ---- */
 
 void leftovers_note_put(struct fairness *f, struct str sale);
-/* An observation calls these three in this order, after pools_read. */
+/* An observation calls these four in this order, after pools_read. */
 void leftovers_begin(struct fairness *f);
 void leftovers_note_taken(struct fairness *f, struct str sale, const struct taken *taken);
+void leftovers_note_write_offs(struct fairness *f, struct str sale);
 void leftovers_end(struct fairness *f, bool staff_changed_stock);
 /* After a buyer's exchange or a late payment. */
 void leftovers_check_taken(struct fairness *f, const struct holding *after,

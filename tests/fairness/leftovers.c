@@ -127,12 +127,28 @@ void leftovers_note_taken(struct fairness *f, struct str sale, const struct take
         if (!taker->leftovers[pool].has_stopped) {
             continue;
         }
-        /* A won dispute brings its units back into the stock, so it takes no free ones. */
-        int64_t units = taken->items[i].units;
-        int64_t brought = larger(f->pools[pool].received - f->pools[pool].received_before, 0);
-        units -= smaller(larger(units, 0), brought);
         for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
-            note_units(s, pool, units, s == taker);
+            note_units(s, pool, taken->items[i].units, s == taker);
+        }
+    }
+}
+
+/* Units that an order writes off were noted as released, but do not become free. Those that it brings back, by a won dispute or a
+ * late restock, count as released. */
+void leftovers_note_write_offs(struct fairness *f, struct str sale)
+{
+    const struct sale_record *own = record_find(f, sale);
+    for (size_t pool = 0; pool < f->pools_count; pool++) {
+        if (!own->leftovers[pool].has_stopped) {
+            continue;
+        }
+        int64_t added = f->pools[pool].received - f->pools[pool].received_before;
+        for (struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
+            if (added > 0) {
+                note_units(s, pool, -added, s == own);
+            } else {
+                s->leftovers[pool].most += added; /* note_stock() lowers the other bound */
+            }
         }
     }
 }
