@@ -103,6 +103,9 @@ foreach suite, words : {'faults': guard_cases, 'chaos': ['--except', guard_cases
     depends: [holdfastd, holdfast_gateway, holdfastctl], suite: suite, timeout: 600)
 endforeach
 
+test('deposed-leader', system_python, args: [files('deposed_leader.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'chaos', timeout: 300)
+
 test('past-sales', system_python, args: [files('past_sales.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
