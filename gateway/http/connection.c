@@ -376,7 +376,7 @@ static void head_complete(struct connection *c)
         c->server->callbacks->message_complete(x);
     } else if (x->request.expect_continue && c->first == NULL && !c->writing &&
                x->request.content_length <= x->request.body_limit) {
-        connection_write_constant(c, STR_LITERAL("HTTP/1.1 100 Continue\r\n\r\n"));
+        connection_write_continue(c);
     }
 }
 

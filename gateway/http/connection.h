@@ -122,8 +122,10 @@ bool connection_is_shared(const struct connection *c);
 bool connection_is_stalled(const struct connection *c);
 /* Frees what the connection is charged for: refuses the request that is being read, or closes. */
 void connection_evict(struct connection *c);
-/* Writes a few constant bytes as far as the socket takes them now. No answer may be waiting. */
+/* Writes a few last bytes as far as the socket takes them now. No answer may be waiting. */
 void connection_write_constant(struct connection *c, struct str bytes);
+/* Writes all of "100 Continue", now or later. No answer may be waiting. */
+void connection_write_continue(struct connection *c);
 /* Sends what HTTP/2 and TLS have left to say, as far as the socket takes it now. Nothing can follow. */
 void connection_write_tls_end(struct connection *c);
 /* The next flush writes what the connection has, and goes on reading. */

@@ -248,6 +248,22 @@ static bool write_later(struct connection *c, const uv_buf_t *buffers, unsigned 
     return true;
 }
 
+void connection_write_continue(struct connection *c)
+{
+    const struct str line = STR_LITERAL("HTTP/1.1 100 Continue\r\n\r\n");
+    if (c->tls != NULL) {
+        connection_write_constant(c, line);
+        return;
+    }
+    int size = try_write(c, line.ptr, line.len);
+    if (size == UV_EAGAIN || (size >= 0 && (uint32_t)size < line.len)) {
+        uint32_t sent = size > 0 ? (uint32_t)size : 0;
+        uv_buf_t rest = uv_buf_init((char *)(uintptr_t)line.ptr + sent, line.len - sent);
+        c->writing_size = 0;
+        (void)write_later(c, &rest, 1);
+    }
+}
+
 /* What became of a write of `total` bytes: so many went, or -errno. Returns false when nothing more
  * will be written. */
 static bool wrote(struct connection *c, ssize_t size, size_t total)
