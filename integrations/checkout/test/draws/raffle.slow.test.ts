@@ -153,6 +153,7 @@ test("the owner sells the leftovers while the third winner pays too late, and fi
         await page.getByRole("button", { name: /^Buy / }).click()
         await pressUntilGone(page, /^Pay /)
         await payAtStripe(page)
+        await page.getByRole("heading", { name: "Paid. It is yours." }).waitFor() // close() can hang during a navigation
         await shop.mail.waitFor(email, "receipt")
         await page.close()
     }
