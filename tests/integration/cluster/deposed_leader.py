@@ -4,34 +4,22 @@
     deposed_leader.py BUILD [TEST ...]
 """
 import contextlib
-import signal
 
 import harness
 from clients.metrics import metric
 from cluster import Cluster
 from clusters.persisting import wait_persisted
+from clusters.signals import frozen
 from private_pg import PrivatePostgres
-from processes import is_stopped, wait
+from processes import wait
 
 ON_HOLD = "the cluster is on hold"
 ELECTION_TIMEOUT = "10s"  # The leader must find the fence before it misses its followers.
 
 
 @contextlib.contextmanager
-def paused(nodes):
-    try:
-        for node in nodes:
-            node.signal(signal.SIGSTOP)
-        wait("the nodes are paused", lambda: all(is_stopped(node.process.pid) for node in nodes))
-        yield
-    finally:
-        for node in nodes:
-            node.signal(signal.SIGCONT)
-
-
-@contextlib.contextmanager
 def shop():
-    """Yields the leader, its followers, and a function that makes the leader find a later fence."""
+    """Yields the leader, its followers' process IDs, and a function that makes the leader find a later fence."""
     with PrivatePostgres() as server:
         url = server.migrated_database(harness.build())
         options = ["--shards", "1", "--election-timeout", ELECTION_TIMEOUT, "--postgres-url", url]
@@ -45,19 +33,19 @@ def shop():
                 server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'holdfast persister'")
                 leader.process.wait_for("persister: fenced")
 
-            yield leader, [node for node in cluster.nodes if node is not leader], fence
+            yield leader, [node.process.pid for node in cluster.nodes if node is not leader], fence
 
 
 def test_no_hold_without_a_majority():
-    with shop() as (leader, followers, fence), paused(followers):
+    with shop() as (leader, follower_pids, fence), frozen(*follower_pids):
         fence()
         wait("the leader steps down", lambda: metric(leader, "holdfast_is_leader") == 0, every_s=0.2)
         assert not leader.process.count(ON_HOLD)
 
 
 def test_hold_once_a_majority_follows():
-    with shop() as (leader, followers, fence):
-        with paused(followers):
+    with shop() as (leader, follower_pids, fence):
+        with frozen(*follower_pids):
             fence()
         leader.process.wait_for(ON_HOLD)
 
