@@ -71,6 +71,10 @@ def in_parts(runs: Sequence[Run]) -> str:
     return f"{sum(parts.values()):,.{digits}f} µs" + (" = " + " + ".join(shown) if len(shown) > 1 else "")
 
 
+def total(runs: Sequence[Run]) -> str:
+    return in_parts(runs).partition(" = ")[0]
+
+
 def every_contender(results: Results) -> str:
     rows = []
     for part, contenders in results["parts"].items():
@@ -157,6 +161,11 @@ def batch_rows(c: Contenders) -> Iterator[tuple[str, str]]:
 
 
 def handshakes_rows(c: Contenders) -> Iterator[tuple[str, str]]:
+    if "rival alone" in c:
+        ours, theirs = c["holdfast alone"], c["rival alone"]
+        yield ("CPU time of a steady order, with PostgreSQL",
+               f"{total(ours)}, against {total(theirs)} in {RIVAL}, or {ratios(ours, theirs)}")
+        yield "Its median latency", f"{median(ours, 'p50_ms'):.1f} ms, against {median(theirs, 'p50_ms'):.1f} ms"
     for name, shown in (("holdfast", "p99 of steady orders beside new TLS connections"), ("rival", f"The same in {RIVAL}")):
         if f"{name} alone" in c:
             alone, beside = c[f"{name} alone"], c[f"{name} beside"]
@@ -193,8 +202,8 @@ def details(results: Results) -> str:
 
 def conditions(results: Results) -> str:
     c = results["conditions"]
-    return (f"The figures are medians of the rounds, with their range in parentheses. This run had {c['rounds']} rounds on "
-            f"{c['cores']} cores. "
+    return (f"The figures are medians of the rounds, with their range in parentheses. A total of CPU time is the sum of the "
+            f"processes' medians. This run had {c['rounds']} rounds on {c['cores']} cores. "
             f"A turn lasts {c['seconds']} s, or {2 * c['seconds']} s for orders with PostgreSQL. Orders and refusals come over "
             f"{c['connections']} connections, or as many streams of HTTP/2 with 16 on each connection. "
             f"Steady orders come at {c['steady_orders']:,} per second in an open loop, and new "
@@ -207,11 +216,8 @@ def headline(results: Results) -> str:
         ours, theirs = results["parts"][part]["holdfast"], results["parts"][part][other]
         return [title, shown(ours), shown(theirs), ratio_with_interval(ours, theirs, of)]
 
-    def total(runs: Sequence[Run]) -> str:
-        return in_parts(runs).partition(" = ")[0]
-
     return table(("", "holdfast", RIVAL, "Median ratio of the rounds (95% confidence interval)"), [
         row("Orders per second", "multiplexed", "rival", rate, itemgetter("rate")),
         row("p99 at that rate", "multiplexed", "rival", p99, itemgetter("p99_ms")),
-        row("CPU time per order", "multiplexed", "rival", total, cpu),
+        row("CPU time per order at that rate", "multiplexed", "rival", total, cpu),
         row("CPU time per buyer, against nginx alone sending the same bytes", "buyer", "nginx", total, cpu)])
