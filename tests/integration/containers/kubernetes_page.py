@@ -194,6 +194,22 @@ class Installation:
         self.replace(*NODES, claims=True)
         self.do("kubectl apply -k .")
         self.wait_until_nodes_wait()
+        self.restore()
+
+    def check_backup_lost_too(self) -> None:
+        self.check_copy()
+        old = self.pods("backup")[0]
+        self.do("kubectl delete --wait=false pvc holdfast-backup; kubectl delete deployment holdfast-backup")
+        self.wait("the backup's pod has ended", lambda: old not in self.kubelet.containers)
+        self.wait("its claim is gone", lambda: "holdfast-backup" not in self.do("kubectl get pvc"))
+        self.replace(*NODES, claims=True)
+        self.do("kubectl apply -k .")
+        self.wait_until_nodes_wait()
+        self.wait("the backup's pod runs", lambda: any(name in self.kubelet.containers for name in self.pods("backup")))
+        self.reader.follow("Put the copy back", self.folder)
+        self.restore()
+
+    def restore(self) -> None:
         self.wait("no gateway is ready", lambda: all(service != "holdfast-gateway" for service, _, _ in self.kubelet.endpoints()))
         self.reader.follow("Restore", self.folder)
         self.wait_until_ready()

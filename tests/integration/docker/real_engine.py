@@ -22,7 +22,8 @@ def run(guest: Guest, story: str, *steps: str) -> None:
 
 
 def test_shop(guest: Guest) -> None:
-    run(guest, "shop", "start", "confinement", "sale", "copy", "upgrade", "power_failure", "restore", "webhook", "sale", "image")
+    run(guest, "shop", "start", "confinement", "sale", "copy", "upgrade", "power_failure", "restore", "webhook", "sale",
+        "lost_host", "webhook", "sale", "image")
 
 
 def test_checkout(guest: Guest) -> None:

@@ -144,6 +144,10 @@ class Compose:
                 return subprocess.run(self.containers[name].inside(command), check=False, **stdio).returncode
             case ["compose", "run", "--rm", "--no-deps", "--workdir", directory, name, *command]:
                 return self.create(name, command, streams, directory).process.wait()
+            case ["compose", "run", "--rm", "--no-deps", "-T", name, *command]:
+                return self.create(name, command, streams).process.wait()
+            case ["compose", "build"]:
+                pass  # images.py has built them
             case _:
                 raise NotImplementedError(arguments)
         return 0

@@ -109,6 +109,19 @@ class ShopStory(Story):
         self.shop.sell()
         self.shop.check()
 
+    def restore_from_copies(self) -> None:
+        self.check_copy()
+        self.do("docker compose down")
+        for name in ("config", "data", "backup", "postgres", "socket", "checkout-socket"):
+            self.compose.remove_volume(name)
+        self.follow("Move the copies to a new host")
+        self.restore()
+
+    def check_lost_host(self) -> None:
+        self.restore_from_copies()
+        self.shop.sell()
+        self.shop.check()
+
     def check_lost_data_and_configuration(self) -> None:
         """The database still belongs to the old cluster."""
         self.lose("data", "config")

@@ -70,6 +70,9 @@ class Shop(ShopStory):
         self.lose("data", "postgres")
         self.restore()
 
+    def check_lost_host(self) -> None:
+        self.restore_from_copies()
+
     def check_webhook(self) -> None:
         """A restored database lacks a webhook that is newer than its dump."""
         self.shop.wait_until_healthy()
