@@ -658,7 +658,8 @@ STOCK = {
 
         If you send the ETag without `sold`, holdfast does not know whether you counted before or after the payments that
         arrived since your `GET`. It applies the smallest correction that fits any moment in that period, so a lost unit can go
-        unnoticed. **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
+        unnoticed. If refunds have lowered `sold` since your `GET`, it takes the count to be from after them, which gives the
+        lower stock. **With neither `sold` nor the ETag, units that were paid after you determined `unshipped` go on sale again.**
 
         With `If-Match`, the request is refused if the SKU's `received` or definition has changed in the meantime. Orders,
         payments and cancellations do not count as such changes. The same applies to adjustments and write-offs.
@@ -671,7 +672,7 @@ STOCK = {
 
         - A retry with a different ETag can get `IDEMPOTENCY_KEY_REUSED`.
         - In a cluster without PostgreSQL, a retry can also get that problem if the SKU has changed again.
-        - In such a cluster, a lower count under the same key can be mistaken for a retry.
+        - In such a cluster, another count under the same key can be mistaken for a retry.
 
         After a restore, a count [treats the units of lost orders as sold](../guides/warehouse.md#counting-after-a-restore), and
         its response has their number in `held_back`. That number comes from PostgreSQL. While a restored cluster cannot read

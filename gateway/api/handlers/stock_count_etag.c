@@ -8,7 +8,7 @@
  *     the ledger            It needs PostgreSQL, and also has the sold units at the time of each count.
  *
  * A total is tried only if this count could have led to it, so another count under the same key is still refused. The
- * exception is an unreadable ledger, after sales since the ETag: unknown refunds could then explain a lower count. */
+ * exception is an unreadable ledger, after sales since the ETag: unknown refunds could then explain another count. */
 #include "gateway/api/handlers/stock_count.h"
 
 #include <sys/param.h>
@@ -43,14 +43,16 @@ static void add_if_possible(struct exchange *x, int64_t total, int64_t sold)
     }
 }
 
-/* Refunds can hide what the first request has read. Whatever that was, it only moved the change towards zero. */
-static void add_stored_for_any_reading(struct exchange *x)
+/* Later orders and refunds can hide what the first request has read. It is taken to be at least `sold_least`. A reading above
+ * the ETag's only moved the change towards zero. */
+static void add_stored_for_any_reading(struct exchange *x, int64_t sold_least)
 {
     struct command c = stock_count_undated(&x->count);
-    int64_t first = dated_count_total(&c, precondition_sold(x));
     int64_t received = precondition_received(x);
+    int64_t least = MIN(dated_count_total(&c, sold_least), received);
+    int64_t most = MAX(dated_count_total(&c, precondition_sold(x)), received);
     int64_t total = x->count_retry.stored_total;
-    if (total >= 0 && total >= MIN(first, received) && total <= MAX(first, received)) {
+    if (total >= 0 && total >= least && total <= most) {
         add_total(&x->count_retry, total);
     }
 }
@@ -78,7 +80,7 @@ static void add_from_ledger(struct exchange *x, const Holdfast__Response *r)
         (void)upstream_found(x, r);
         return;
     } else if (x->count_retry.sold_now != precondition_sold(x)) {
-        add_stored_for_any_reading(x);
+        add_stored_for_any_reading(x, 0);
     }
     try_next_total(x);
 }
@@ -139,7 +141,7 @@ static void begin_retry(struct exchange *x, const Holdfast__Response *r)
         }
         if (stored.result == RESULT_INSUFFICIENT_STOCK) { /* The ledger has no refusals. */
             retry->stored_total = precondition_received(x) - stored.amount;
-            add_stored_for_any_reading(x);
+            add_stored_for_any_reading(x, MIN(precondition_sold(x), retry->sold_now));
         } else if (stored.result == RESULT_OK) {
             retry->stored_total = precondition_received(x) + stored.amount;
             add_if_possible(x, retry->stored_total, retry->sold_now);
@@ -186,8 +188,10 @@ void stock_count_submit_by_etag(struct exchange *x, const Holdfast__Response *re
     const Holdfast__Sku *sku = reading->skus->items[0];
     struct command c = stock_count_undated(&x->count);
     int64_t sold_before = precondition_sold(x);
+    /* If refunds have lowered `sold`, only the later reading counts: the earlier one could hide a loss. */
+    int64_t sold_least = MIN(sold_before, sku->sold);
     /* A retry must start from the ETag's total, because the first request has changed the SKU's. */
-    int64_t total = dated_count_nearest_total(&c, sold_before, sku->sold, precondition_received(x));
+    int64_t total = dated_count_nearest_total(&c, sold_least, sku->sold, precondition_received(x));
     if (sku->n_parts > 0 || total > STOCK_MAX) { /* The cluster refuses it. */
         upstream_submit_how(x, &c, UPSTREAM_ALL, stock_count_respond);
         return;
