@@ -120,6 +120,26 @@ def test_etag_before_a_refund(shelf):
     assert [shelf.count(etag=etag, counted=10, unshipped=units)["change"] for units in (1, 2)] == [0, 0]
 
 
+def test_loss_after_a_refund(shelf):
+    order = shelf.sell(2)
+    count = {"etag": shelf.etag(), "key": "loss", "counted": 9, "unshipped": 1}
+    shelf.refund(order)  # The count is taken now, and one unit is lost.
+    first = shelf.count(**count)
+    assert (first["change"], shelf.get().json["available"]) == (-1, 8)
+    shelf.sell(2)
+    assert shelf.count(**count) == first
+
+
+def test_retry_of_a_refusal_between_refunds(shelf):
+    orders = [shelf.sell(2), shelf.sell(1)]
+    assert shelf.stage.place(shelf.sku, "bob", next(KEYS), shelf.sku, 7).status == 201
+    count = {"etag": shelf.etag(), "key": "between", "counted": 5, "unshipped": 0}
+    shelf.refund(orders[0])
+    first = shelf.count(409, **count)
+    shelf.refund(orders[1])
+    assert shelf.count(409, **count) == first
+
+
 def test_retries_with_an_etag(shelf):
     count = {"etag": shelf.etag(), "key": "retried", "counted": 6, "unshipped": 0}
     shelf.sell(1)
@@ -194,12 +214,20 @@ def test_steady_sales(shelf):
 
 
 def test_payment_while_an_export_is_piped(shelf):
-    with shelf.start_import("--shipped-until", "now", bufsize=0) as importing:
-        size = fcntl.fcntl(importing.stdin, fcntl.F_SETPIPE_SZ, 4096)
-        importing.stdin.write(f"sku,stock\n{shelf.sku},10\n".encode() + b"\n" * size)  # returns when the import reads
+    """The export may or may not have deducted the three units that are sold meanwhile."""
+    shelf.count(counted=50)
+    for deducted, options, status, change in ((0, [], 0, 0), (3, [], 0, 0), (2, ["--lower"], 0, 0), (4, [], REFUSED, 0),
+                                              (5, ["--lower"], 0, -2), (-1, [], 0, 1)):
+        before = shelf.get().json
         shelf.cluster.ctl("status", status=None)  # Time passes.
-        shelf.sell(3)
-    assert (importing.returncode, shelf.received()) == (0, 10)
+        with shelf.start_import("--shipped-until", "now", *options, bufsize=0) as importing:
+            size = fcntl.fcntl(importing.stdin, fcntl.F_SETPIPE_SZ, 4096)
+            rows = f"sku,stock\n{shelf.sku},{before['available'] - deducted}\n"
+            importing.stdin.write(rows.encode() + b"\n" * size)  # returns when the import reads
+            shelf.cluster.ctl("status", status=None)
+            shelf.sell(3)
+            shelf.cluster.ctl("status", status=None)
+        assert (importing.returncode, shelf.received() - before["received"]) == (status, change), (deducted, options)
 
 
 def test_refund_during_an_import(shelf):

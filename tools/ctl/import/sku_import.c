@@ -25,6 +25,7 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/import/sku_import.h"
 #include "tools/ctl/import/stock_columns.h"
@@ -369,15 +370,28 @@ static enum ctl_exit import_data(struct import *m, const char *path)
     return rv == CTL_OK ? apply(m, path) : rv;
 }
 
-/* A pipe has no modification time, and its export may take long. `now` is therefore the time before it is read. */
-static enum ctl_exit read_time_of_pipe(struct import *m, const char *path)
+/* A pipe has no modification time, and its export may take long. `now` is therefore any time while it is read. */
+static enum ctl_exit read_file(struct import *m, const char *path, struct text *data)
 {
     struct stat file;
     bool is_pipe = strcmp(path, "-") == 0 || (stat(path, &file) == 0 && S_ISFIFO(file.st_mode));
-    if (!is_pipe) {
-        return CTL_OK;
+    const struct ctl_value *given = ctl_value(m->ctl, "shipped-until");
+    uint64_t start_ms = clock_monotonic_ms();
+    enum ctl_exit rv = is_pipe ? ctl_resolve_time(m->ctl, given, &m->shipped_until_ms) : CTL_OK;
+    if (rv != CTL_OK) {
+        return rv;
     }
-    return ctl_resolve_time(m->ctl, ctl_value(m->ctl, "shipped-until"), &m->shipped_until_ms);
+    struct text wrong = TEXT_INIT;
+    if (!ctl_read_file(path, STOCK_FILE_SIZE_MAX, data, &wrong)) {
+        ctl_say("%s: %s", path, text_cstring(&wrong));
+        text_close(&wrong);
+        text_close(data);
+        return CTL_USAGE;
+    }
+    if (is_pipe && given->given && given->relative) {
+        m->maybe_until_ms = m->shipped_until_ms + (int64_t)(clock_monotonic_ms() - start_ms);
+    }
+    return CTL_OK;
 }
 
 /* When the file was written, and until when sold units are no longer in a count: never later than that. */
@@ -459,18 +473,12 @@ static enum ctl_exit parse_file(struct import *m, const struct text *data, const
 enum ctl_exit sku_import(struct ctl *ctl)
 {
     const char *path = ctl_text(ctl, "FILE");
-    struct text data = TEXT_INIT, wrong = TEXT_INIT;
+    struct text data = TEXT_INIT;
     struct import m = {.ctl = ctl};
     enum ctl_exit rv = check_columns(ctl);
-    rv = rv == CTL_OK ? read_time_of_pipe(&m, path) : rv;
+    rv = rv == CTL_OK ? read_file(&m, path, &data) : rv;
     if (rv != CTL_OK) {
         return rv;
-    }
-    if (!ctl_read_file(path, STOCK_FILE_SIZE_MAX, &data, &wrong)) {
-        ctl_say("%s: %s", path, text_cstring(&wrong));
-        text_close(&wrong);
-        text_close(&data);
-        return CTL_USAGE;
     }
     const char *name = strcmp(path, "-") == 0 ? "standard input" : path;
     rv = parse_file(&m, &data, name);
@@ -480,6 +488,7 @@ enum ctl_exit sku_import(struct ctl *ctl)
     known_skus_clear(&m.known);
     free(m.unshipped);
     free(m.paid_after_file);
+    free(m.maybe_shipped);
     free(m.held_back);
     free(m.changes);
     free(m.deliveries);

@@ -49,6 +49,8 @@ struct import {
     int64_t shipped_until_ms;              /* of a count: see sku_import_count.c; 0: not known */
     int64_t *unshipped; /* one a known SKU: units that were paid since then; NULL: not known */
     int64_t *paid_after_file; /* those among them that were paid after the file was written */
+    int64_t *maybe_shipped;   /* those that an export through a pipe may have deducted */
+    int64_t maybe_until_ms;   /* the time until which these were paid; 0: there are none */
     size_t overlapping;       /* rows whose committed units may be unshipped ones of this cluster */
     size_t unclear;           /* rows that need to know it */
     bool may_hold_back;       /* the cluster was restored */

@@ -21,6 +21,9 @@
  * and the total moves only as far as it must to be in that range. Before data format 5 they are always subtracted: scripts of
  * release 0.2.0 rely on that, and would otherwise oversell after an upgrade.
  *
+ * An export that comes through a pipe may or may not have deducted the orders that were paid while it ran. That gives such a
+ * range too.
+ *
  * A negative count is a backlog of orders, which were sold but cannot have been shipped. It counts as 0 and never raises
  * the total.
  *
@@ -109,6 +112,7 @@ static int64_t units_in_sold(const Holdfast__Order *order, const Holdfast__Order
 static void add_order(struct import *m, const Holdfast__Order *order)
 {
     bool is_after_file = m->written_ms != 0 && is_paid_after(m, order, m->written_ms);
+    bool may_be_shipped = m->maybe_until_ms != 0 && !is_paid_after(m, order, m->maybe_until_ms);
     for (size_t i = 0; i < order->n_lines; i++) {
         const Holdfast__OrderLine *line = order->lines[i];
         struct known_share shares[SKU_PARTS_MAX];
@@ -117,6 +121,7 @@ static void add_order(struct import *m, const Holdfast__Order *order)
             int64_t units = units_in_sold(order, line, s->sku) * s->quantity;
             m->unshipped[s->sku - m->known.skus] += units;
             m->paid_after_file[s->sku - m->known.skus] += is_after_file ? units : 0;
+            m->maybe_shipped[s->sku - m->known.skus] += may_be_shipped ? units : 0;
         }
     }
 }
@@ -157,12 +162,14 @@ enum ctl_exit import_read_unshipped(struct import *m)
     }
     free(m->unshipped);
     free(m->paid_after_file);
-    m->unshipped = m->paid_after_file = NULL;
+    free(m->maybe_shipped);
+    m->unshipped = m->paid_after_file = m->maybe_shipped = NULL;
     if (!sold || m->shipped_until_ms == 0) {
         return CTL_OK;
     }
     m->unshipped = check_calloc(m->known.count, sizeof m->unshipped[0]);
     m->paid_after_file = check_calloc(m->known.count, sizeof m->paid_after_file[0]);
+    m->maybe_shipped = check_calloc(m->known.count, sizeof m->maybe_shipped[0]);
     if (m->attempt == 0) {
         char until[CLOCK_RFC3339_SIZE];
         clock_format_rfc3339(m->shipped_until_ms, until);
@@ -189,18 +196,21 @@ static void refuse_unclear(struct import *m, const struct change *c, int64_t hel
 /* The total that a row leads to, if it is known which sold units were shipped. */
 static int64_t find_total(struct import *m, const struct change *c, int64_t held)
 {
-    int64_t shipped = 0, waiting = held; /* paid and not shipped when the file was written */
+    int64_t shipped = 0, maybe_shipped = 0;
+    int64_t waiting = held; /* paid and not shipped when the file was written */
     if (c->now != NULL && m->unshipped != NULL) {
         size_t at = (size_t)(c->now - m->known.skus);
         int64_t unshipped = MIN(m->unshipped[at], c->now->sold);
         shipped = c->now->sold - unshipped;
-        waiting += MAX(unshipped - m->paid_after_file[at], 0);
+        maybe_shipped = MIN(m->maybe_shipped[at], unshipped);
+        waiting += MAX(unshipped - maybe_shipped - m->paid_after_file[at], 0);
     }
     int64_t counted = c->row->counted, overlap = MIN(c->row->committed, waiting);
     int64_t least = MAX(counted, 0) + shipped - held;
     int64_t most = MAX(counted + overlap, 0) + shipped - held;
     m->overlapping += most > least ? 1 : 0;
-    int64_t total = m->format >= IMPORT_OVERLAP_FORMAT ? MAX(least, MIN(c->before, most)) : least;
+    most = (m->format >= IMPORT_OVERLAP_FORMAT ? most : least) + maybe_shipped;
+    int64_t total = MAX(least, MIN(c->before, most));
     return counted < 0 ? MIN(total, c->before) : total;
 }
 
