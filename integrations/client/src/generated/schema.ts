@@ -1184,7 +1184,8 @@ export interface paths {
          *     the stock:
          *
          *     - A retry with a different ETag can get `IDEMPOTENCY_KEY_REUSED`.
-         *     - In a cluster without PostgreSQL, a retry can also get that problem if the SKU has changed again.
+         *     - The retry of a refused count can get that problem if units were refunded before the count and sold again after it.
+         *     - In a cluster without PostgreSQL, any retry can get it in that case, or if the SKU has changed again.
          *     - In such a cluster, another count under the same key can be mistaken for a retry.
          *
          *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
