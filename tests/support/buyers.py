@@ -23,7 +23,7 @@ from selenium.webdriver.support.wait import WebDriverWait
 import harness
 from clients.times import at
 from cluster import Cluster
-from processes import free_port
+from processes import free_port, wait
 from skips import require_program
 
 PATIENCE_S = 60
@@ -216,6 +216,21 @@ def visit(driver, stage, sale, user=None, size=PHONE, query="", *, sees):
     return buyer
 
 
+class Chromium(webdriver.Chrome):
+    def refresh(self):
+        """Chromium refuses to reload while it changes from one document to the next, which can outlast the driver's wait."""
+        wait("Chromium accepts the reload", self._try_refresh, PATIENCE_S)
+
+    def _try_refresh(self):
+        try:
+            super().refresh()
+        except WebDriverException as error:
+            if "Not attached to an active page" not in error.msg:
+                raise
+            return False
+        return True
+
+
 @contextlib.contextmanager
 def browser(language="en-GB", font_px=16, scripts=True):
     """A Chromium that reaches nothing but this machine. Each page has a wrong clock. font_px: what its owner has set."""
@@ -228,7 +243,7 @@ def browser(language="en-GB", font_px=16, scripts=True):
     options.add_experimental_option("prefs", {"intl.accept_languages": language, "webkit.webprefs.default_font_size": font_px,
                                               "profile.managed_default_content_settings.javascript": 1 if scripts else 2})
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    driver = webdriver.Chrome(service=Service(require_program("chromedriver"), port=free_port()), options=options)
+    driver = Chromium(service=Service(require_program("chromedriver"), port=free_port()), options=options)
     driver.set_script_timeout(2 * PATIENCE_S)
     driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": WRONG_CLOCK + NOTE_STATES})
     try:
