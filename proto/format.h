@@ -19,7 +19,7 @@
 
 #define FORMAT_INITIAL 1u /* what COMMAND_INIT makes, on every program for ever */
 #define FORMAT_OLDEST  1u /* this program reads these, both included */
-#define FORMAT_NEWEST  8u
+#define FORMAT_NEWEST  9u
 /* The newest format whose layout is final. A later one, up to FORMAT_NEWEST, is still in the making:
  * tests put it in force, but the release may read its data differently or not at all. */
 #define FORMAT_RELEASED 8u
