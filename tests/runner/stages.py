@@ -75,7 +75,7 @@ ARM64 = Build("build-arm64", "gcc", ("--cross-file=build-arm64-sysroot/cross.ini
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
 GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 9)))
 
-EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc", "ebd44226")
+EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc", "ebd44226", "23f6113c")
 PACKAGES = ("integrations/client", "integrations/checkout")
 WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 TIMED_DRILL = ("timeout", "--foreground", "--verbose", "30m", "node", "integrations/checkout/dist/test/drill.slow.test.js")
