@@ -10,7 +10,6 @@ import fcntl
 import hashlib
 import os
 import pathlib
-import platform
 import shutil
 import subprocess
 import sys
@@ -20,8 +19,8 @@ SKIPPED = 77
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "holdfast/earlier")
 PROGRAMS = ["server/holdfastd", "gateway/holdfast-gateway", "tools/ctl/holdfastctl"]
-# Releases before 0.5.0 compile with a warning on arm64.
-OPTIONS = ["-Doptimization=1", "-Ddebug=false", *(["-Dwerror=false"] if platform.machine() == "aarch64" else [])]
+# The tests put little load on these programs, so optimization would cost more time than it saves. A warning cannot be fixed.
+OPTIONS = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]
 
 
 def is_known(commit: str) -> bool:
