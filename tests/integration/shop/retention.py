@@ -4,6 +4,7 @@ the database over.
 
 Usage: retention.py BUILD [Retention.test_3_erase]
 """
+import re
 import subprocess
 import time
 import unittest
@@ -94,8 +95,26 @@ class Retention(unittest.TestCase):
         self.assertEqual(found["events"], cancelled - 1)
         self.assertEqual(number("SELECT min(sequence) FROM holdfast.outbox"), cancelled)
         audit()
+        listing, removal = re.findall(r"holdfastctl (\w+ \w+ \w+)", ctl("outbox", "prune", "--older-than", "90d", "--yes",
+                                                                        status=FAILURE))
+        self.assertEqual(len(ctl(*listing.split())), 1)
         ctl("outbox", "skip", "points", cancelled)
-        ctl("webhook", "remove", "points", "--yes")
+        ctl(*removal.split(), "--yes")
+
+    def test_1_the_advice_of_order_prune_runs(self):
+        """With short ages, half of the age is less than `outbox prune` accepts."""
+        for age in "1h", "65m", "90m", "3h":
+            ctl("order", "cancel", place(f"advised-{age}"))
+            grow_old(2)
+            move = "UPDATE holdfast.orders SET created_at = created_at {} interval '2 days'"
+            DEMO.sql(move.format("-"))
+            command = ["order", "prune", "--dry-run", "--older-than"]
+            advice = re.search(r"try: holdfastctl (.*), then this command (?:again|with --older-than (\w+))$",
+                               ctl(*command, age, status=FAILURE))
+            ctl(*advice[1].split(), "--yes")
+            ctl(*command, advice[2] or age)
+            self.assertEqual(advice[2], "70m" if age in ("1h", "65m") else None)
+            DEMO.sql(move.format("+"))
 
     def test_2_prune(self):
         grow_old()

@@ -25,6 +25,7 @@
 #include "tools/ctl/postgres/prune.h"
 
 #define DAY_MS            86400000
+#define AGE_MARGIN_MS     600000 /* the time that advice allows between two commands */
 #define BATCH_ORDERS      5000
 #define BATCH_ORDERS_TEXT "5000"
 
@@ -223,10 +224,19 @@ static void print(struct pruning *p, bool dry)
 /* With the same age for both, the orders of the seconds between the two commands would be held back each time. */
 static void hint_outbox(const struct pruning *p)
 {
-    char age[OPTION_NUMBER_SIZE];
-    uint64_t ms = ctl_value(p->ctl, "older-than")->u64;
-    option_format_number(OPTION_DURATION, ms > 2 * DAY_MS ? ms - DAY_MS : ms / 2, age);
-    ctl_hint("holdfastctl outbox prune --older-than %s, then this command again", age);
+    const struct ctl_value *given = ctl_value(p->ctl, "older-than");
+    uint64_t outbox_ms = given->u64 > 2 * DAY_MS ? given->u64 - DAY_MS : given->u64 / 2;
+    outbox_ms = MAX(outbox_ms, given->parameter->min); /* both commands have the same minimum */
+    char outbox_age[OPTION_NUMBER_SIZE];
+    option_format_number(OPTION_DURATION, outbox_ms, outbox_age);
+    if (given->u64 >= outbox_ms + AGE_MARGIN_MS) {
+        ctl_hint("holdfastctl outbox prune --older-than %s, then this command again", outbox_age);
+        return;
+    }
+    char order_age[OPTION_NUMBER_SIZE];
+    option_format_number(OPTION_DURATION, outbox_ms + AGE_MARGIN_MS, order_age);
+    ctl_hint("holdfastctl outbox prune --older-than %s, then this command with --older-than %s",
+             outbox_age, order_age);
 }
 
 static enum ctl_exit prune(struct pruning *p, bool dry)
