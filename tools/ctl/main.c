@@ -106,6 +106,7 @@ int main(int argc, char **argv)
     enum parse_result rv = parse_command_line(argc, argv, NULL, &ctl.arguments, &outcome);
     enum ctl_exit status = rv == PARSE_OK ? context_enter(&ctl) : CTL_OK;
     if (status != CTL_OK) {
+        parse_close(&ctl.arguments);
         return (int)status;
     }
     if (rv == PARSE_OK) {
@@ -132,6 +133,7 @@ int main(int argc, char **argv)
         ctl_close(&ctl);
         break;
     }
+    parse_close(&ctl.arguments);
     text_close(&outcome.topic);
     text_close(&outcome.message);
     return (int)flush(status);

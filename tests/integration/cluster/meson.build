@@ -39,7 +39,7 @@ test('restore-losses', find_program('python3'), args: [files('restore_losses.py'
 # Applying the losses without a shell. Without names, the script runs every scenario of restore-losses in both of its ways.
 test('restore-apply', find_program('python3'),
   args: [files('restore_apply.py'), meson.project_build_root(), 'Applied.test_nothing_is_done_unasked',
-    'Applied.test_a_run_ends_between_missing_and_oversold_units',
+    'Applied.test_a_run_ends_between_missing_and_oversold_units', 'Applied.test_many_orders_are_released_at_once',
     'Applied.test_a_refused_exchange_keeps_its_units_off_sale', 'Applied.test_rows_that_must_wait_in_format_7',
     'Applied.test_lost_kits_hold_back_their_parts', 'Applied.test_an_exchange_records_no_wrong_refund',
     'Applied.test_an_exchange_waives_as_much_as_the_lost_one',

@@ -127,6 +127,34 @@ class Applied(restore_losses.Losses):
         self.assertEqual((self.cluster.ctl_json("sale", "get", "S")["title"], self.available()), ("Newer", 3))
         self.cluster.ctl("audit", *self.postgres)
 
+    def test_many_orders_are_released_at_once(self):
+        self.sale({"A": 100}, (), "--pending-payment-timeout", "3d")
+        self.save()
+        named = [self.order(f"named-{i}") for i in range(67)]
+        unpaid = [self.order(user) for user in ("ann", "bob")]
+        self.bought("paid", "A")
+        pending, short, late = (self.order(user) for user in ("pending", "short", "late"))
+        self.report("pending", pending)
+        self.cluster.stage.pay(short, "too-little", 1)
+        _, losses = self.lose()
+        self.resume()
+        self.cluster.stage.pay(late, "after-the-restore", 250)
+        self.assertEqual(self.available(), 27)
+
+        self.assertEqual(self.results(losses, *(f"--release={order}" for order in named)), [("order.place", "applied")] * 67)
+        self.refuses(losses, "--release-unpaid", says="2 pending rows will be applied; the released units go on sale")
+        self.assertEqual(self.available(), 94)
+        reports = {report["id"]: report for report in self.apply(losses, "--release-unpaid")}
+        self.assertEqual({order: report["result"] for order, report in reports.items()},
+                         {**dict.fromkeys(named, "already_applied"), **dict.fromkeys(unpaid, "applied"),
+                          **dict.fromkeys((pending, short, late), "manual")})
+        self.assertEqual(self.available(), 96)
+        for order, says in (pending, "is pending"), (short, "too-little"), (late, "after-the-restore"):
+            self.assertIn(says, reports[order]["message"])
+        advice = reports[late]["message"].partition(" use ")[2].split()
+        self.apply(losses, "--release-unpaid", *advice)
+        self.assertEqual(self.available(), 97)
+
     def test_a_refused_exchange_keeps_its_units_off_sale(self):
         """It also waits for the earlier prices, blocks its refund, and succeeds when the cause is removed."""
         self.sale({"A": 2, "B": 1, "cheap": 1})

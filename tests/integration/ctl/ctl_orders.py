@@ -200,7 +200,7 @@ def amounts(s):
 def repeated_options(s):
     for command, option, limit in (("order place shirts --user hal", "--line m", 16), ("sku put new", "--part m", 8),
                                    ("order place shirts --user hal --line m", "--extra a=1", 8),
-                                   ("sale put shirts", "--token-claim a", 4), ("outbox retry sink", "1", 64)):
+                                   ("sale put shirts", "--token-claim a", 4), ("sale put shirts", "--offer m=1", 64)):
         for count in (limit + 1, 65):
             assert f"(at most {limit})" in s.run("manager", command + f" {option}" * count, USAGE).stderr, option
 

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "proto/limits.h"
 #include "tools/ctl/core/parse.h"
 
 #define WORDS_MAX 16
@@ -28,7 +29,7 @@ static const char *environment(const char *name)
     return NULL;
 }
 
-/* Splits at spaces ("_" stands for a space within a word) and parses. */
+/* Splits at spaces ("_" stands for a space within a word) and parses. The arguments are valid until the next call. */
 static enum parse_result parse(const char *line, struct ctl_arguments *a, struct parse_outcome *o)
 {
     static char buffer[1024];
@@ -45,7 +46,11 @@ static enum parse_result parse(const char *line, struct ctl_arguments *a, struct
             argv[argc++] = word;
         }
     }
-    return parse_command_line(argc, argv, environment, a, o);
+    static struct ctl_arguments previous;
+    parse_close(&previous);
+    enum parse_result rv = parse_command_line(argc, argv, environment, a, o);
+    previous = *a;
+    return rv;
 }
 
 static void close_outcome(struct parse_outcome *o)
@@ -213,21 +218,58 @@ static void values_arrive(void **state)
 static void repeated_options_have_a_limit(void **state)
 {
     (void)state;
-    char *argv[3 + 2 * (CTL_ITEMS_MAX + 1)] = {"holdfastctl", "sale", "put"};
+    char *argv[3 + 2 * (SALE_OFFERS_MAX + 1)] = {"holdfastctl", "sale", "put"};
     int argc = 3;
     argv[argc++] = "s";
-    for (int i = 0; i < CTL_ITEMS_MAX; i++) {
+    for (int i = 0; i < SALE_OFFERS_MAX; i++) {
         argv[argc++] = "--offer=a=1";
     }
     struct ctl_arguments a;
     struct parse_outcome o;
     assert_int_equal(parse_command_line(argc, argv, environment, &a, &o), PARSE_OK);
     close_outcome(&o);
+    parse_close(&a);
     argv[argc++] = "--offer=a=1";
     assert_int_equal(parse_command_line(argc, argv, environment, &a, &o), PARSE_INVALID);
     assert_non_null(
         strstr(text_cstring(&o.message), "--offer is given too many times (at most 64)"));
     close_outcome(&o);
+    parse_close(&a);
+}
+
+static void lists_without_a_limit_in_the_product_have_none(void **state)
+{
+    (void)state;
+    enum { COUNT = 5000 };
+    static const struct {
+        char *words[4];
+        char *item;
+        const char *name;
+    } cases[] = {
+        {.words = {"cluster", "apply-losses", "f", "--yes"},
+         .item = "--release=7",
+         .name = "release"},
+        {.words = {"cluster", "apply-losses", "f", "--yes"},
+         .item = "--deferred=7",
+         .name = "deferred"},
+        {.words = {"outbox", "retry", "sink", "-ojson"}, .item = "7", .name = "EVENT"},
+        {.words = {"shard", "move", "--to", "b"}, .item = "7", .name = "SHARD"},
+        {.words = {"config", "export", "f", "-ojson"}, .item = "7", .name = "PATH"},
+    };
+    static char *argv[5 + COUNT] = {"holdfastctl"};
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        memcpy(&argv[1], cases[i].words, sizeof cases[i].words);
+        for (size_t n = 0; n < COUNT; n++) {
+            argv[5 + n] = cases[i].item;
+        }
+        struct ctl_arguments a;
+        struct parse_outcome o;
+        assert_int_equal(parse_command_line(5 + COUNT, argv, NULL, &a, &o), PARSE_OK);
+        assert_int_equal(parse_find(&a, cases[i].name)->items_count, COUNT);
+        assert_string_equal(parse_find(&a, cases[i].name)->items[COUNT - 1], "7");
+        close_outcome(&o);
+        parse_close(&a);
+    }
 }
 
 static void flags_win_over_the_environment(void **state)
@@ -361,6 +403,7 @@ int main(void)
         cmocka_unit_test(what_is_not_utf8_is_refused),
         cmocka_unit_test(values_arrive),
         cmocka_unit_test(repeated_options_have_a_limit),
+        cmocka_unit_test(lists_without_a_limit_in_the_product_have_none),
         cmocka_unit_test(flags_win_over_the_environment),
         cmocka_unit_test(help_has_a_topic),
         cmocka_unit_test(times_and_durations),

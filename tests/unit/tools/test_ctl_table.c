@@ -69,6 +69,7 @@ static void check_example(const char *path, const char *line)
     if (rv != PARSE_OK || strcmp(a.command->path, path) != 0) {
         fail_msg("example of %s: %s: %s", path, line, text_cstring(&o.message));
     }
+    parse_close(&a);
     text_close(&o.topic);
     text_close(&o.message);
 }

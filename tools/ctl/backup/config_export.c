@@ -107,7 +107,8 @@ enum ctl_exit config_export(struct ctl *ctl)
         c.skipped_inode = status.st_ino;
     }
     const struct ctl_value *more = ctl_value(ctl, "PATH");
-    const char *paths[CTL_ITEMS_MAX + 2] = {ctl_text(ctl, "config-dir")};
+    const char **paths = check_calloc(more->items_count + 2, sizeof paths[0]);
+    paths[0] = ctl_text(ctl, "config-dir");
     size_t count = 1;
     for (size_t i = 0; i < more->items_count; i++) {
         paths[count++] = more->items[i];
@@ -129,6 +130,7 @@ enum ctl_exit config_export(struct ctl *ctl)
     if (c.failures > 0 && geteuid() != 0) {
         ctl_hint("the same command as root");
     }
+    free(paths);
     config_archive_close(&c.archive);
     return rv;
 }

@@ -53,11 +53,11 @@ static const char too_many[] = "is given too many times";
 
 static const char *add_item(struct ctl_value *v, const char *text)
 {
-    size_t max = v->parameter->repeats_max != 0 ? v->parameter->repeats_max : CTL_ITEMS_MAX;
-    CHECK(max <= CTL_ITEMS_ROOM);
-    if (v->items_count == max) {
+    size_t max = v->parameter->repeats_max;
+    if (max != 0 && v->items_count == max) {
         return too_many;
     }
+    v->items = check_realloc(v->items, (v->items_count + 1) * sizeof v->items[0]);
     v->items[v->items_count++] = text;
     return NULL;
 }
@@ -577,6 +577,14 @@ enum parse_result parse_command_line(int argc, char **argv, parse_environment en
     }
     return rv != PARSE_OK || environment == NULL ? rv
                                                  : parse_fill_in(arguments, environment, outcome);
+}
+
+void parse_close(struct ctl_arguments *a)
+{
+    for (size_t i = 0; i < a->count; i++) {
+        free(a->values[i].items);
+    }
+    a->count = 0;
 }
 
 const struct ctl_value *parse_find(const struct ctl_arguments *a, const char *name)

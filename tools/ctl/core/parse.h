@@ -8,9 +8,6 @@
 #include "tools/ctl/core/table.h"
 
 #define CTL_VALUES_MAX 48 /* operands and options of one command */
-#define CTL_ITEMS_MAX                                                                              \
-    64 /* repetitions of one of them, unless it has a repeats_max: SALE_OFFERS_MAX */
-#define CTL_ITEMS_ROOM 100 /* the largest repeats_max: ORDER_LINES_MAX */
 #define CTL_LISTS_SIZE 4096
 
 struct ctl_value {
@@ -19,9 +16,9 @@ struct ctl_value {
     bool explicit;    /* by flag or operand */
     const char *text; /* the last one given; NULL when not given */
     uint64_t u64;
-    int64_t i64;   /* CTL_TIME: ms since 1970, or relative to now */
-    bool relative; /* CTL_TIME: i64 counts from now */
-    const char *items[CTL_ITEMS_ROOM];
+    int64_t i64;        /* CTL_TIME: ms since 1970, or relative to now */
+    bool relative;      /* CTL_TIME: i64 counts from now */
+    const char **items; /* CTL_REPEATED: all that were given */
     size_t items_count;
 };
 
@@ -47,10 +44,12 @@ struct parse_outcome {
 typedef const char *(*parse_environment)(const char *name);
 
 /* argv[0] is skipped. environment: NULL leaves the rest to parse_fill_in. Texts are borrowed from argv, the environment and the table, and *arguments has
- * pointers into itself: do not copy it. The outcome's texts are the caller's to close. */
+ * pointers into itself: do not copy it. Whatever the result, the caller closes the arguments and the outcome's texts. */
 enum parse_result parse_command_line(int argc, char **argv, parse_environment environment,
                                      struct ctl_arguments *arguments,
                                      struct parse_outcome *outcome);
+
+void parse_close(struct ctl_arguments *a);
 
 /* What no flag gave comes from the environment, else from the table. */
 enum parse_result parse_fill_in(struct ctl_arguments *a, parse_environment environment,

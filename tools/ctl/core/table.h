@@ -59,7 +59,7 @@ struct ctl_parameter {
     uint64_t min, max;       /* CTL_U64, CTL_DURATION (ms), bytes of CTL_TEXT; both 0: no bounds */
     unsigned flags;
     char letter;         /* 0 for none */
-    uint8_t repeats_max; /* CTL_REPEATED; 0: CTL_ITEMS_MAX */
+    uint8_t repeats_max; /* CTL_REPEATED; 0: any number */
 };
 
 /* Who may do it, and which options come with it. */

@@ -243,6 +243,7 @@ enum ctl_exit recover_run(struct ctl *ctl)
     enum ctl_exit rv = recover(r);
     remove_work_dir();
     ctl_close(&r->session);
+    parse_close(&r->session.arguments);
     json_decref(r->losses);
     json_decref(r->setup.answers);
     json_decref(r->setup.files);

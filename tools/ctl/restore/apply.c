@@ -18,6 +18,7 @@ struct apply {
     bool is_on_hold;
     uint32_t format;
     json_t *rows;
+    json_t *unpaid; /* from apply_find_unpaid; empty without --release-unpaid */
     struct apply_journal journal;
     struct apply_job *jobs;
     size_t count;
@@ -43,6 +44,11 @@ static size_t count_results(const struct apply *a, const char *result)
 }
 
 /* ---- choosing ---- */
+
+static bool is_releasing(const struct apply *a)
+{
+    return ctl_given(a->ctl, "release") || ctl_given(a->ctl, "release-unpaid");
+}
 
 static bool is_named(const struct ctl_value *option, const char *name)
 {
@@ -92,6 +98,17 @@ static void add_job(struct apply *a, const json_t *row, const char *member, cons
                                      "new_order_id", "steps", json_object_get(row, member)));
 }
 
+/* An order that may be paid gets a job without steps, so that the report names it. */
+static void add_unpaid_job(struct apply *a, const json_t *row, json_t *doubt)
+{
+    struct apply_job *job = &a->jobs[a->count];
+    add_job(a, row, "release_steps", ".release");
+    if (json_is_string(doubt) && !apply_has_begun(&a->journal, job->name)) {
+        job->steps = NULL;
+        json_object_set(job->report, "message", doubt);
+    }
+}
+
 /* The job that repeats a row's change is named by the row's key alone, which is what other rows require. */
 static void choose_jobs(struct apply *a)
 {
@@ -102,9 +119,12 @@ static void choose_jobs(struct apply *a)
         const json_t *row = json_array_get(a->rows, i);
         bool is_open = strcmp(losses_text(row, "action"), "manual") == 0 ||
                        json_array_size(json_object_get(row, "tasks")) > 0;
-        if (is_named(release, losses_text(row, "id")) && has_steps(row, "release_steps")) {
+        json_t *doubt = json_object_get(a->unpaid, losses_text(row, "key"));
+        if (has_steps(row, "release_steps") && is_named(release, losses_text(row, "id"))) {
             add_job(a, row, "release_steps", ".release");
-        } else if (is_open && !release->given && !deferred->given) {
+        } else if (has_steps(row, "release_steps") && doubt != NULL) {
+            add_unpaid_job(a, row, doubt);
+        } else if (is_open && !is_releasing(a) && !deferred->given) {
             add_job(a, row, "steps", "");
         }
     }
@@ -143,7 +163,7 @@ static bool covers_shortfall(const struct apply *a, const json_t *row)
 /* Until a SKU's shortfall is written off, a release would add units that were never taken off sale. Returns that row, or NULL. */
 static const json_t *find_shortfall(const struct apply *a, const struct apply_job *job)
 {
-    for (size_t i = 0; ctl_given(a->ctl, "release") && i < json_array_size(a->rows); i++) {
+    for (size_t i = 0; is_releasing(a) && i < json_array_size(a->rows); i++) {
         const json_t *row = json_array_get(a->rows, i);
         if (strcmp(losses_text(row, "change"), "stock.shortfall") == 0 &&
             count_released(job, losses_text(row, "id")) > 0 &&
@@ -363,7 +383,7 @@ static enum ctl_exit confirm(const struct apply *a, size_t pending)
     }
     return ctl_confirm(
         ctl, a->cluster, "%zu pending %s will be applied; %s", COUNTED(pending, "row"),
-        ctl_given(ctl, "release")
+        is_releasing(a)
             ? "the released units go on sale, so these orders must not be shipped"
             : "webhooks get the events again, so your shop must not refund or ship twice");
 }
@@ -442,11 +462,14 @@ static enum ctl_exit apply_rows(struct apply *a)
 
 enum ctl_exit cluster_apply_losses(struct ctl *ctl)
 {
-    struct apply a = {.ctl = ctl};
+    struct apply a = {.ctl = ctl, .unpaid = json_object()};
     enum ctl_exit rv = apply_read_list(ctl_text(ctl, "FILE"), &a.rows);
     rv = rv == CTL_OK ? check_named(&a, "release", "id", "release_steps") : rv;
     rv = rv == CTL_OK ? check_named(&a, "deferred", "key", "deferred_steps") : rv;
     rv = rv == CTL_OK ? read_cluster(&a) : rv;
+    if (rv == CTL_OK && ctl_given(ctl, "release-unpaid")) {
+        rv = apply_find_unpaid(ctl, a.rows, a.unpaid);
+    }
     rv = rv == CTL_OK ? apply_rows(&a) : rv;
     for (size_t i = 0; i < a.count; i++) {
         json_decref(a.jobs[i].report);
@@ -454,5 +477,6 @@ enum ctl_exit cluster_apply_losses(struct ctl *ctl)
     free(a.jobs);
     apply_journal_close(&a.journal);
     json_decref(a.rows);
+    json_decref(a.unpaid);
     return rv;
 }

@@ -59,6 +59,12 @@ bool apply_has_begun(const struct apply_journal *j, const char *name);
 enum apply_outcome apply_run_job(const struct ctl *ctl, struct apply_journal *j,
                                  const struct apply_job *job);
 
+/* ---- apply_unpaid.c ---- */
+
+/* Adds the key of each row of an unpaid lost order to the object `unpaid`. The value is null if the order can be released,
+ * and otherwise a string that says why it may be paid after all. */
+enum ctl_exit apply_find_unpaid(struct ctl *ctl, const json_t *rows, json_t *unpaid);
+
 /* ---- apply_exchange.c ---- */
 
 /* Returns a new string that says why the row's exchange would record a wrong refund if it ran now, or NULL. */

@@ -64,6 +64,7 @@ static bool has_foreign_option(const json_t *arguments)
             v->parameter->type == CTL_FILE && v->text != NULL && strcmp(v->text, "-") != 0;
         is_foreign = is_foreign || (v->explicit && (is_file || v->parameter->environment != NULL));
     }
+    parse_close(&parsed);
     text_close(&outcome.topic);
     text_close(&outcome.message);
     return is_foreign;

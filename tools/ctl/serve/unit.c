@@ -136,6 +136,7 @@ static bool check_backup_command(const struct unit *u, const char *file, bool ha
     }
     text_close(&outcome.topic);
     text_close(&outcome.message);
+    parse_close(arguments);
     free(arguments);
     return is_valid;
 }

@@ -82,7 +82,7 @@ static const struct ctl_command rows[] = {
        {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR"},
        {"offer", CTL_TEXT, "SKU=PRICE[,max=N][,oversell=N]",
         "SKU and price (149.00, or 14900 in minor units); max: units per order; oversell: units "
-        "beyond stock; repeatable", .flags = CTL_REPEATED},
+        "beyond stock; repeatable", .flags = CTL_REPEATED, .repeats_max = SALE_OFFERS_MAX},
        {"draft", CTL_FLAG, NULL,
         "accept no orders and show the sale only to API keys; --reset draft publishes it"},
        {"rehearsal", CTL_FLAG, NULL,
