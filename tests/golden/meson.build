@@ -1,7 +1,7 @@
 # What earlier versions wrote: README.md. All read every format* directory there is.
 golden_directories = ['format1-4bd068a', 'format1-6223a82', 'format2-6223a82', 'format3-911ef5e6', 'format4-a582f06b',
                       'format5-e9a868d0', 'format5-3e526ac3', 'format6-28f4e0b6', 'format6-230a38fc', 'format7-434f8ce4',
-                      'format7-27251c4d', 'format8-f3fe8cb5']
+                      'format7-27251c4d', 'format8-f3fe8cb5', 'format8-23f6113c']
 golden_paths = []
 decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
@@ -16,7 +16,7 @@ endforeach
 lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c', 'stories_format_3.c',
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
-data_formats = ['1', '2', '3', '4', '5', '6', '7', '8']
+data_formats = ['1', '2', '3', '4', '5', '6', '7', '8', '9']
 released_format = '8' # that of new clusters
 foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
@@ -29,7 +29,7 @@ test('golden-before-8', scenario, args: files('before_format_8.scenario'), suite
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
-previous_release = meson.current_source_dir() / 'format7-27251c4d'
+previous_release = meson.current_source_dir() / 'format8-23f6113c'
 foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', previous_release]}
   test(name, find_program('python3'), args: [files('check.py'), meson.project_build_root(), part[1]],
     suite: part[0], priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])

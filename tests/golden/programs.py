@@ -28,7 +28,7 @@ from gateway_harness import Answer  # noqa: E402
 from private_pg import PrivatePostgres  # noqa: E402
 from programs_script import COMMANDS, GIFTS, LOCAL_COMMANDS, REQUESTS  # noqa: E402
 
-FORMATS = ("1", "2", "3", "4", "5", "6", "7", "8")
+FORMATS = ("1", "2", "3", "4", "5", "6", "7", "8", "9")
 HEADERS = ("allow", "cache-control", "content-type", "etag", "holdfast-stock", "idempotency-replayed", "location",
            "preference-applied", "retry-after", "www-authenticate")
 ROLES = ("admin", "backend", "viewer", "payments")  # that there were

@@ -73,7 +73,7 @@ FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
 ARM64 = Build("build-arm64", "gcc", ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
               targets=("all",), linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
-GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 9)))
+GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 10)))
 
 EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc", "ebd44226", "23f6113c")
 PACKAGES = ("integrations/client", "integrations/checkout")
@@ -111,7 +111,7 @@ STAGES = {
     "vendure": Stage(GCC, (), prepare=(*WORKSPACE, ("integrations/install", "vendure")),
                      node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
     "browser": Stage(GCC, (Run(("browser",)),),
-                     prepare=(("tests/support/earlier_build.py", GCC.folder, "230a38fc", "ebd44226"),)),
+                     prepare=(("tests/support/earlier_build.py", GCC.folder, "230a38fc", "ebd44226", "23f6113c"),)),
     "https": Stage(GCC, (Run(("https",)),)),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,),
                    prepare=(("tests/support/earlier_build.py", GCC.folder, "ebd44226"),)),

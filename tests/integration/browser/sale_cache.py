@@ -329,7 +329,7 @@ def test_gateways_of_earlier_releases(cluster, driver, _):
     """During an upgrade, the present page follows a pause at them."""
     stage = cluster.stage
     current = stage.gateway_path
-    for commit in ("ebd44226", "230a38fc"):
+    for commit in ("23f6113c", "ebd44226", "230a38fc"):
         program = str(build_of(commit, pathlib.Path(harness.build())) / "gateway/holdfast-gateway")
         put_sale(stage, commit, 5)
         manage(stage, "POST", f"/v1/sales/{commit}/pause")

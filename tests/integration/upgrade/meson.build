@@ -38,8 +38,8 @@ test('upgrade-orders', find_program('python3'),
   args: [files('upgrade_orders.py'), 'feda2b08', meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
 
-# From releases 0.3.0 to 0.5.0 and back, with credentials and all that their data formats have; then the format is raised.
-foreach release : ['3e526ac3', '230a38fc', 'ebd44226']
+# From releases 0.3.0 to 0.6.0 and back, with credentials and all that their data formats have; then the format is raised.
+foreach release : ['3e526ac3', '230a38fc', 'ebd44226', '23f6113c']
   test('upgrade-' + release, find_program('python3'),
     args: [files('upgrade_release.py'), release, meson.project_build_root()],
     depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
