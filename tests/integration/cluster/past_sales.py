@@ -35,6 +35,16 @@ def count_reads_of_watching(cluster):
     return reads
 
 
+def count_hand_overs_of_audit(cluster, leader):
+    """Counts what HoldfastLeadershipWanders counts, which fires above three."""
+    cluster.ctl("member", "move-leader", leader.id, "--yes")
+    cluster.wait("the leader has moved", lambda: cluster.leader() is leader)
+    before = metric(leader, "holdfast_leader_changes_total")
+    scans = [(row["subject"], row["ok"]) for row in cluster.ctl_json("audit") if row["check"] == "invariants"]
+    assert scans == [(f"node {node.id}", True) for node in cluster.nodes], scans
+    return metric(leader, "holdfast_leader_changes_total") - before
+
+
 def test_many_past_sales():
     with Cluster(BUILD, node_options=["--election-timeout", "3s"]) as cluster:
         cluster.shop("current", "A", units=1)
@@ -44,6 +54,8 @@ def test_many_past_sales():
         leader = cluster.leader()
         cluster.ctl("audit")
         leader.process.wait_for("handing leadership over before a full scan")
+        for node in cluster.nodes:
+            assert count_hand_overs_of_audit(cluster, node) == 1
 
 
 def test_top_counts_all_open_sales():

@@ -44,24 +44,79 @@ static void check_digests(struct audit *a, const struct digest_report *report)
     }
 }
 
-/* Returns false when the node cannot be asked. */
-static bool check_invariants(struct audit *a, uint64_t id)
+/* ---- invariants ---- */
+
+struct scan {
+    bool is_done;
+    enum ctl_exit rv;
+    Holdfast__Response *response;
+    const char *wrong;
+};
+
+/* Returns the leader's ID, or 0 if no leader responds. */
+static uint64_t find_leader(struct ctl *ctl)
 {
     Holdfast__Response *response;
     const char *wrong;
+    enum ctl_exit rv =
+        ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response, &wrong);
+    uint64_t id = rv == CTL_OK ? response->node_status->id : 0;
+    ctl_free(response);
+    return id;
+}
+
+/* Returns the position of the next member to scan, which is the leader only if no other is left. */
+static size_t choose_next_scan(const struct audit *a, const struct scan *scans, uint64_t leader_id)
+{
+    size_t next = 0;
+    for (size_t i = 0; i < a->members_count; i++) {
+        if (scans[i].is_done) {
+            continue;
+        }
+        next = i;
+        if (a->members[i].id != leader_id) {
+            break;
+        }
+    }
+    return next;
+}
+
+static void report_scan(struct audit *a, uint64_t id, const struct scan *scan)
+{
     char subject[32];
     snprintf(subject, sizeof subject, "node %" PRIu64, id);
-    enum ctl_exit rv = ctl_ask_quietly(a->ctl, ASK(CHECK_INVARIANTS, NULL, id), &response, &wrong);
-    if (rv == CTL_OK) {
-        const Holdfast__CheckInvariantsResult *r = response->check_invariants;
+    if (scan->rv == CTL_OK) {
+        const Holdfast__CheckInvariantsResult *r = scan->response->check_invariants;
         audit_verdict(a, "invariants", subject, r->violations == 0 ? AUDIT_GOOD : AUDIT_WRONG,
                       "%" PRIu64 " violations at index %" PRIu64 "%s%s", r->violations,
-                      response->index, r->violations > 0 ? ": " : "", r->first);
+                      scan->response->index, r->violations > 0 ? ": " : "", r->first);
     } else {
-        audit_verdict(a, "invariants", subject, AUDIT_WRONG, "%s", wrong);
+        audit_verdict(a, "invariants", subject, AUDIT_WRONG, "%s", scan->wrong);
     }
-    ctl_free(response);
-    return rv != CTL_UNREACHABLE;
+}
+
+/* A leader with much data transfers leadership before its scan. It is scanned last, so that its successor need not do the
+ * same. A follower's scan cannot replace the leader's, because each node builds its own indexes. answers: set to whether
+ * each member could be asked. */
+static void check_invariants(struct audit *a, bool answers[static CTL_NODES_MAX])
+{
+    struct scan scans[CTL_NODES_MAX] = {{.is_done = false}};
+    uint64_t leader_id = 0;
+    for (size_t done = 0; done < a->members_count; done++) {
+        if (done == 0 || leader_id != 0) { /* without a leader, each lookup would take a timeout */
+            leader_id = find_leader(a->ctl);
+        }
+        size_t next = choose_next_scan(a, scans, leader_id);
+        struct scan *scan = &scans[next];
+        scan->rv = ctl_ask_quietly(a->ctl, ASK(CHECK_INVARIANTS, NULL, a->members[next].id),
+                                   &scan->response, &scan->wrong);
+        scan->is_done = true;
+    }
+    for (size_t i = 0; i < a->members_count; i++) {
+        report_scan(a, a->members[i].id, &scans[i]);
+        answers[i] = scans[i].rv != CTL_UNREACHABLE;
+        ctl_free(scans[i].response);
+    }
 }
 
 /* ---- conservation ---- */
@@ -226,9 +281,7 @@ enum ctl_exit audit_run(struct ctl *ctl)
     bool answers[CTL_NODES_MAX] = {false}; /* who is silent once is not asked again and again */
     check_hold(&a);
     check_digests(&a, &report);
-    for (size_t i = 0; i < a.members_count; i++) {
-        answers[i] = check_invariants(&a, a.members[i].id);
-    }
+    check_invariants(&a, answers);
     check_stock(&a, answers);
     struct audit_persist persist;
     if (no_postgres) {
