@@ -216,6 +216,18 @@ describe("members and staff", { concurrency: 4 }, () => {
         assert.match((await change(sale, "remove", "", { list })).text, /has 0 members/)
     })
 
+    test("a status column that marks nobody as subscribed leaves out only those who have left", async () => {
+        const sale = await membersSale("")
+        assert.match((await change(sale, "add", "Email,Status\na@x.example,Gold")).text,
+            /has 1 member.*were included.*"Gold" under "Status" \(row 2\)/)
+        const tiers = "Email;Member status;Opt-in\nb@x.example;Gold;yes\nc@x.example;Silver;yes\n"
+            + "d@x.example;cancelled;yes\ne@x.example;Gold;no"
+        assert.match((await change(sale, "replace", tiers)).text, /has 2 members.*not subscribed 2 .*were included/)
+        for (const unclear of ["Unsubscribed\nf@x.example,x", "Consent\nf@x.example,nie", "Status,Opt-in\nf@x.example,Gold,nie"]) {
+            assert.match((await change(sale, "add", `Email,${unclear}`)).text, /has 2 members.*not changed.*are unknown/, unclear)
+        }
+    })
+
     test("a copy is independent, and a member who has never signed in is shown and erased", async t => {
         const first = await membersSale("quill@c.example\nother@c.example"), second = await membersSale("")
         const db = new pg.Pool({ connectionString: shop.postgresUrl })

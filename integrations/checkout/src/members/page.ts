@@ -15,13 +15,16 @@ import { readInChild } from "../staff/list-process.js"
 import { digest } from "../staff/versions.js"
 import { html, type Html } from "../web/html.js"
 import { changeMembers, countMembers, isMember, listVersion, type ListChange } from "./lists.js"
-import type { MemberList } from "./read.js"
+import { areUnknownValuesUnrelated, type MemberList } from "./read.js"
 import { STATUS_HEADINGS } from "./status.js"
 
 const MODES = { add: "Add them to the list", replace: "Replace the list with them", remove: "Remove them from the list" }
 const INCLUDE_ALL = "Include people who are not subscribed"
 const UNKNOWN_ADVICE = "Change the values to yes or no, or delete the column if it is not about the subscription. "
     + `To use all rows, tick "${INCLUDE_ALL}".`
+const UNKNOWN_LEFT_OUT = `Rows with these values were left out. ${UNKNOWN_ADVICE}`
+const UNKNOWN_INCLUDED = "Rows with these values were included, because their column does not seem to be about the subscription. "
+    + "If it is, change the values to yes or no, and replace the list."
 
 const pagePath = (sale: Sale) => `${dropPath(sale.id)}/members`
 
@@ -87,8 +90,8 @@ function describeUnknown({ unknownValues }: MemberList): string[] {
         `"${value}" under "${heading}" (row ${row}${count > 1 ? ` and ${count - 1} more` : ""})`)
 }
 
-function unknownSection(list: MemberList): Html {
-    return section("Unknown statuses", html`<p role="alert">Rows with these values were left out. ${UNKNOWN_ADVICE}</p>
+function unknownSection(list: MemberList, outcome: string): Html {
+    return section("Unknown statuses", html`<p role="alert">${outcome}</p>
 <ul>${describeUnknown(list).map(text => html`<li>${text}</li>`)}</ul>`)
 }
 
@@ -100,8 +103,9 @@ async function applyForm(visit: Visit, sale: Sale): Promise<Html> {
     const list = await readInChild("members", file ?? Buffer.from(typeof typed === "string" ? typed : ""))
     const includeAll = mode === "remove" || visit.field("unsubscribed")
     const all = list.addresses.concat(list.unsubscribed, list.undecided)
-    const addresses = includeAll ? all : list.addresses
-    const hasUnknown = !includeAll && list.undecided.length > 0
+    const hasUnrelated = !includeAll && list.undecided.length > 0 && areUnknownValuesUnrelated(list)
+    const hasUnknown = !includeAll && list.undecided.length > 0 && !hasUnrelated
+    const addresses = includeAll ? all : list.addresses.concat(hasUnrelated ? list.undecided : [])
     // Replacing would remove members who may well be subscribed.
     if (hasUnknown && (mode === "replace" || addresses.length === 0)) {
         throw new Refusal(`These statuses are unknown: ${describeUnknown(list).join(", ")}. ${UNKNOWN_ADVICE}`)
@@ -121,7 +125,7 @@ async function applyForm(visit: Visit, sale: Sale): Promise<Html> {
     const items = list.problems.map(({ row, message }) => html`<li><b>Row ${String(row)}</b>: ${message}</li>`)
     return html`<p role="status">The list was saved.</p>${countsTable(counts)}
 ${file && html`<p>Columns used: ${list.columns.join(", ") || "all, because no heading such as \"Email\" was found"}.</p>`}
-${hasUnknown && unknownSection(list)}
+${hasUnknown && unknownSection(list, UNKNOWN_LEFT_OUT)}${hasUnrelated && unknownSection(list, UNKNOWN_INCLUDED)}
 ${refusedRows(items, list.badRows, `All other rows were used. Correct these, and ${mode === "remove" ? mode : "add"} them below.`)}`
 }
 

@@ -32,6 +32,8 @@ export interface MemberList {
     undecided: string[]
     /** The first of those statuses, each with its first row and its number of rows. */
     unknownValues: { heading: string, value: string, row: number, count: number }[]
+    /** What each status column contains, by its position. */
+    statusColumns: Record<number, { isGeneral: boolean, hasUnknown: boolean, hasSubscribed: boolean }>
     /** How many of `addresses` have an empty status, and no other column that says that they are subscribed. */
     withoutStatus: number
     /** The headings that were recognized. */
@@ -107,6 +109,11 @@ function countUnknown({ unknownValues }: MemberList, heading: string, value: str
 function addByStatus(list: MemberList, addresses: string[], columns: StatusColumn[], cells: string[], row: number): void {
     const statuses = columns.map(column => column.read(cells[column.position]))
     const unknown = columns[statuses.indexOf("unknown")]
+    for (const [index, { position, isGeneral }] of columns.entries()) {
+        const contents = list.statusColumns[position] ??= { isGeneral, hasUnknown: false, hasSubscribed: false }
+        contents.hasUnknown ||= statuses[index] === "unknown"
+        contents.hasSubscribed ||= statuses[index] === "subscribed"
+    }
     let group = list.addresses
     if (statuses.includes("not subscribed")) {
         group = list.unsubscribed
@@ -117,6 +124,11 @@ function addByStatus(list: MemberList, addresses: string[], columns: StatusColum
         list.withoutStatus += addresses.length
     }
     for (const address of addresses) group.push(address)
+}
+
+/** A column such as "Status" that marks nobody as subscribed is about something else, so its unknown values leave nobody out. */
+export function areUnknownValuesUnrelated({ statusColumns }: MemberList): boolean {
+    return Object.values(statusColumns).every(column => !column.hasUnknown || column.isGeneral && !column.hasSubscribed)
 }
 
 /** Returns the function that adds the next row to `list`. Without headings, an address can be in any column. */
@@ -174,7 +186,8 @@ async function readText(text: Buffer, list: MemberList): Promise<void> {
 /** The list of one sale. */
 export async function readMemberList(file: Buffer): Promise<MemberList> {
     const list: MemberList = {
-        addresses: [], unsubscribed: [], undecided: [], unknownValues: [], withoutStatus: 0, columns: [], badRows: 0, problems: [],
+        addresses: [], unsubscribed: [], undecided: [], unknownValues: [], statusColumns: {}, withoutStatus: 0,
+        columns: [], badRows: 0, problems: [],
     }
     const sheets = await readWorkbook(file)
     if (sheets) {

@@ -11,6 +11,8 @@ export type Status = "subscribed" | "not subscribed" | "not opted out" | "empty"
 export interface StatusColumn {
     position: number
     heading: string
+    /** The heading does not say what the status is about, so the column may hold tiers such as "Gold". */
+    isGeneral: boolean
     read: (cell: string | undefined) => Status
 }
 
@@ -97,6 +99,8 @@ const KINDS: { headings: RegExp[], read: (text: string, heading: string) => Stat
     headings: [/^(hs)?emailhardbouncereason$/], read: readBounceReason, ifEmpty: "not opted out",
 }]
 
+const GENERAL_HEADINGS = /^((member(ship)?|contact)?status|statut|状态)$/
+
 /** The source of a pattern that matches the key of any such heading. */
 export const STATUS_HEADINGS = KINDS.flatMap(kind => kind.headings).map(pattern => pattern.source).join("|")
 
@@ -109,6 +113,6 @@ export function statusColumns(row: string[]): StatusColumn[] {
             const text = cellText(cell).normalize("NFKC")
             return EMPTY.test(text) ? kind.ifEmpty : kind.read(text, heading)
         }
-        return { position, heading, read }
+        return { position, heading, isGeneral: GENERAL_HEADINGS.test(key), read }
     })
 }

@@ -114,6 +114,11 @@ export async function showEditDrop(visit: Visit, id: string): Promise<void> {
     await sendForm(visit, form, id, drop)
 }
 
+/** Scripts send neither header. Over plain HTTP, browsers send only the second. */
+function isFromBrowser({ response: { req } }: Visit): boolean {
+    return Boolean(req.get("sec-fetch-site") ?? req.get("upgrade-insecure-requests"))
+}
+
 /** What saving would change, for the record and for the warning about a stale form. */
 function differences(form: Form, drop: Drop | undefined, { sizes }: Definition): string[] {
     const before = new Form(drop && valuesOf(drop))
@@ -152,12 +157,14 @@ async function save(visit: Visit, form: Form, changeId: string, id: string, drop
         form.values.seen = versionOf(drop)
         throw new Refusal(`The drop was changed after you opened this form. Saving again would set: ${changes.join("; ")}.`, 409)
     }
+    // A script confirms by submitting the returned form again.
+    if (isStale && !isFromBrowser(visit)) form.values.seen = versionOf(drop)
     const original = isNew && form.get("copy") ? await requireDrop(service, form.get("copy")) : undefined
     form.assertConfirmed([
         // A browser that has kept the page shows "New drop" again after Back, and so does a duplicated tab.
         ...isStale ? [`This changes "${titleOf(drop)}", and creates no second drop. ${changes.join("; ")}.`] : [],
         ...original ? copyQuestions(original, definition) : [],
-        ...priceQuestions(definition, drop, original),
+        ...isFromBrowser(visit) ? priceQuestions(definition, drop, original) : [],
     ])
     await requireFreshSignIn(visit)
     const description = [isNew ? "Created the draft" : "Edited the drop", ...changes].join("\n")
@@ -171,15 +178,26 @@ async function save(visit: Visit, form: Form, changeId: string, id: string, drop
     })
 }
 
+/** A script may load the form once and submit it for each of its products, so another title gives it another drop. */
+async function idOfNewDrop(visit: Visit, form: Form): Promise<string> {
+    const id = newDropId(form.nonce)
+    if (isFromBrowser(visit)) return id
+    const earlier = await findChange(visit.service.db, form.id)
+    if (earlier?.sale_id) return earlier.sale_id
+    const first = await findDrop(visit.service, id)
+    return first && first.title !== form.get("title") ? newDropId(`${form.nonce} ${form.get("title")}`) : id
+}
+
 /** `given` is empty for a new drop. */
 export async function submitDrop(visit: Visit, given: string): Promise<void> {
     const { service, response } = visit
     const form = Form.submitted(visit)
-    const id = given || newDropId(form.nonce)
+    let id = given
     let drop: Drop | undefined
     let done = "save"
     const refusal = await submit(visit, async () => {
         await receivePicture(visit, form, "picture_url")
+        id ||= await idOfNewDrop(visit, form)
         drop = await (given ? requireDrop : findDrop)(service, id)
         if (!(await findChange(service.db, form.id))?.confirmed) await save(visit, form, form.id, id, drop)
         else if ((await changesOf(service.db, id))[0]?.id !== form.id) done = "again"

@@ -27,6 +27,24 @@ const HEADINGS: Record<Column, RegExp[]> = {
 }
 /** Words that do not change what a column means, unlike those in "Units sold" or "Price in cents". */
 const QUALIFIERS = /^variant |\b(in|en|eu|uk|us|level|each|per|unit|unitaire|unitario|(incl|inkl) (vat|tax|mwst)|brutto|ttc)\b/g
+/**
+ * If no heading matches a column's patterns, one that begins like this is used. The first match decides what a heading
+ * means, because "Variant price" and "Stückpreis" also begin like the later columns.
+ */
+const BEGINNINGS: [Column, RegExp][] = [
+    ["price", /^(variant |stuck ?)?(price|preis|prix|precio)/],
+    ["units", /^(variant )?(units|stock|quantity|qty|inventory|menge|bestand|anzahl|stuck|quantite|cantidad)/],
+    ["size", /^(size|variant|name|title|grosse|taille|talla)/],
+]
+/** Folded words after which such a heading names something else, such as "Units sold", "Stock code" or "Price in cents". */
+const OTHER_MEANINGS: Partial<Record<Column, RegExp>> = {
+    size: /\b(id|sku|barcode|image|grams|weight|chart|guide|supplier|vendor)\b/,
+    units: new RegExp("sold|verkauft|vendu|vendid|reserv|committed|allocated|order|bestell|command|pedid|incoming|shipped|damaged"
+        + "|return|blocked|gesperrt|unavailable|valu|wert|valor|code|nummer|\\b(id|no|nr|number|min\\w*|max\\w*|limit)\\b"
+        + "|\\b(per|pro|je|par|por) (?!size|variant|grosse|taille|talla)"),
+    price: new RegExp("cent|pence|rappen|minor|cost|purchase|wholesale|einkauf|achat|compra|total|gesamt|summe|shipping|versand"
+        + "|\\b(ek|old|alt|before|was|list|group|gruppe)\\b|\\b(per|pro|je|par|por) \\d"),
+}
 const REQUIRED = ["size", "units", "price"] as const
 const TOTAL = /^((grand |sub)?totals?|sum|summe|gesamt|合计)$/
 const USE_HEADINGS = "Begin with a row that names the columns Size, Units, Price and, if you have one, Article number."
@@ -61,10 +79,25 @@ function findColumn(row: string[], column: Column, currency: string): number[] {
         .find(positions => positions.length > 0) ?? []
 }
 
+function findByBeginning(row: string[], column: Column, currency: string): number[] {
+    const known = (Object.keys(HEADINGS) as Column[]).flatMap(other => findColumn(row, other, currency))
+    return row.map(fold).flatMap((name, position) => {
+        const [meaning] = BEGINNINGS.find(([, pattern]) => pattern.test(name)) ?? []
+        return meaning === column && !known.includes(position) && !OTHER_MEANINGS[column]?.test(name) ? [position] : []
+    })
+}
+
+function findCandidates(row: string[], column: Column, currency: string): number[] {
+    const found = findColumn(row, column, currency)
+    return found.length > 0 ? found : findByBeginning(row, column, currency)
+}
+
 function positionsByHeadings(headings: string[], currency: string): Positions {
     const positions: Positions = {}
     for (const column of Object.keys(HEADINGS) as Column[]) {
-        const found = findColumn(headings, column, currency)
+        const found = findCandidates(headings, column, currency)
+        // The sizes can be sold without article numbers, so "EAN" beside "UPC" is no reason to refuse them.
+        if (found.length > 1 && column === "article") continue
         if (found.length > 1) {
             throw new Refusal(`The columns ${quoted(found.map(position => headings[position]!))} could each be the ${column}. `
                 + "Paste only one of them.")
@@ -85,7 +118,7 @@ function positionsByOrder(rows: Table, delimiter: string): Positions {
         const [, units = "", , article = ""] = cells
         const couldBePrice = /^([1-9]\d{0,3}|[\d., ]+[.,]\d\d?)$|\p{Sc}/u.test(article) || wordsOf(article).some(isCurrencySign)
         const couldBeCents = delimiter === "," && /^\d/.test(article)
-        if (/^\D|\p{L}{2}/u.test(units) || couldBePrice || couldBeCents) {
+        if (/^[^\d+]|\p{L}{2}/u.test(units) || couldBePrice || couldBeCents) {
             throw new Refusal(`It is unclear what the cells of the row ${quoted(cells)} mean. ${USE_HEADINGS}`)
         }
     }
@@ -99,7 +132,8 @@ export function parsePastedSizes(text: string, currency: string): PastedSize[] {
     // A sheet can have a title above its headings.
     const start = table.findIndex(cells => filled(cells).length > 1)
     const first = table[start] ?? []
-    const hasHeadings = REQUIRED.some(column => findColumn(first, column, currency).length > 0) && !/^\d+$/.test(first[1] ?? "")
+    const hasHeadings = REQUIRED.some(column => findCandidates(first, column, currency).length > 0)
+        && !/^\+?\d+$/.test(first[1] ?? "")
     const rows = hasHeadings ? table.slice(start + 1) : table
     const positions = hasHeadings ? positionsByHeadings(first, currency) : positionsByOrder(rows, delimiter)
     const width = hasHeadings ? first.length : REQUIRED.length + 1

@@ -50,10 +50,28 @@ test("headings decide what a pasted column means", () => {
     }
 })
 
+test("a heading counts by its beginning if no other column can be meant", () => {
+    for (const text of [
+        "Variant;Inventory count;Price per item\nS;20;129", "Größe;Menge gesamt;Preis netto\nS;20;129",
+        "Price excl. VAT;Stock Berlin;Size label\n129;20;S", "Größenangabe;Stückpreis netto;Stück im Lager\nS;129;20",
+        "Variant description,Variant price net,Variant inventory count\nS,129,20", "Taille FR;Quantité totale;Prix HT\nS;20;129",
+        "Größe;Menge pro Größe;Preis inkl. 19 % MwSt.\nS;20;129",
+        "Size;Units sold;Units left;Stock value;Price in cents;Price tag\nS;3;20;2580;12900;129",
+        "Size;Stock;Stock Berlin;Price;Price net\nS;20;7;129;108", "Size;Units;Price;EAN;UPC\nS;20;129;4006381333931;036000291452",
+    ]) assert.deepEqual(parsePastedSizes(text, "EUR"), [{ size: "S", units: "20", price: "129" }], text)
+    assert.deepEqual(parsePastedSizes("Size S;+20;129", "EUR"), [{ size: "Size S", units: "+20", price: "129" }])
+})
+
 test("pasted rows with an unclear meaning are refused", () => {
     for (const [text, message] of Object.entries({
         "Size\tPrice\tLeft\nS\t129\t20": /no known heading for: units/,
         "Size\tUnits\tPrice (cents)\nS\t20\t12900": /no known heading for: price/,
+        "Size;Units sold;Price\nS;20;129": /no known heading for: units/,
+        "Größe;Bestandswert;Preis\nS;20;129": /heading for: units/,
+        "Size;Units per box;Price\nS;20;129": /no known heading for: units/,
+        "Größe;Menge;Preis gesamt\nS;2;258": /heading for: price/,
+        "Size;Stock Berlin;Stock Lyon;Price\nS;7;13;129": /could each be the units/,
+        "Size;Units;Price net (USD)\nS;20;129": /The currency is EUR/,
         "Maat\tPrijs\tAantal\nS\t129\t20": /unclear/,
         "Size\tStock\tAvailable\tPrice\nS\t25\t20\t129": /could each be the units/,
         "Size\tUnits\tPrice\tSale price\nS\t20\t129\t99": /could each be the price/,

@@ -111,6 +111,40 @@ test("one form makes one draft, whose ID has no title, and another form makes an
     assert.equal((await saleOf(id)).title, "Parka")
 })
 
+test("a script is not asked about prices, but about a copy that can oversell", async () => {
+    const script = ownerSteps(() => owner.script), pasted = "Tee\t10\t25.00\nHoodie\t10\t60.00"
+    const id = await script.publish({ pasted, allocation: "line", opens_at: "2099-06-01T18:00" })
+    assert.deepEqual(await pricesOf(id), [2500, 6000])
+    await enter(id)
+    assert.equal((await script.fill(editOf(id), { price0: "2.50" })).status, 200)
+    assert.deepEqual(await pricesOf(id), [250, 6000])
+    const copy = await script.fill(`${NEW_DROP}?copy=${id}`, { closes_at: DROP.closes_at, price1: "600" })
+    const asked = assertAsks(copy, /sold twice/)
+    assertAsks(await owner.script.open(NEW_DROP, asked.forms[1]), /sold twice/)
+    assert.deepEqual(await pricesOf(idOf(await owner.script.open(NEW_DROP, confirmed(asked)))), [250, 60_000])
+
+    const browser = owner.script
+    browser.headers["sec-fetch-site"] = "same-origin"
+    assertAsks(await browser.open(NEW_DROP, { ...await formAt(NEW_DROP), ...DROP, pasted }), /Tee: the price is €25.00/)
+})
+
+test("a script can submit one form for several products", async () => {
+    const sales = await countSales(), form = { ...await formAt(NEW_DROP), ...DROP }
+    const submit = (changes: Record<string, string>) => owner.script.open(NEW_DROP, { ...form, ...changes })
+    const cap = idOf(await submit({ title: "Cap" })), bag = idOf(await submit({ title: "Bag" }))
+    assert.deepEqual([(await saleOf(cap)).title, (await saleOf(bag)).title], ["Cap", "Bag"])
+    await fill(editOf(cap), { title: "Hat" })
+    assert.deepEqual([idOf(await submit({ title: "Cap" })), idOf(await submit({ title: "Bag" }))], [cap, bag])
+
+    // Other values for the same title change the drop, once the returned form is submitted, with or without its box ticked.
+    for (const [price, formOf] of [[130, confirmed], [131, (page: StaffPage) => page.forms[1]]] as const) {
+        const asked = assertAsks(await submit({ title: "Bag", pasted: `S;1;${price}` }), /no second drop/)
+        assert.equal(idOf(await owner.script.open(NEW_DROP, formOf(asked))), bag)
+        assert.deepEqual(await pricesOf(bag), [price * 100])
+    }
+    assert.equal(await countSales(), sales + 2)
+})
+
 test("article numbers reach copies, rehearsals and the files, and can be corrected after a sale", async () => {
     const numbersOf = (id: string) => formAt(editOf(id)).then(form => [form.article0, form.article1])
     const id = await publish({ limit: "", pasted: "S\t5\t1299\t0042\nM\t5\t1299\tPK-N" }), edit = editOf(id)

@@ -51,9 +51,14 @@ export class StaffMember {
     static async signIn(shop: Shop, email: string): Promise<StaffMember> {
         const earlier = shop.mail.to(email, "sign-in").length
         await shop.fetch("/sign-in", { email })
-        const member = new StaffMember(shop, { "sec-fetch-dest": "document" })
+        const member = new StaffMember(shop, { "sec-fetch-dest": "document", "upgrade-insecure-requests": "1" })
         await member.follow(tokenIn(await shop.mail.waitFor(email, "sign-in", earlier)))
         return member
+    }
+
+    /** The same session, with only the headers that a script must send. */
+    get script(): StaffMember {
+        return new StaffMember(this.shop, { "sec-fetch-dest": "document", "cookie": this.headers.cookie! })
     }
 
     /** Uses the token of a mailed link in this browser. */
