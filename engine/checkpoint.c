@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/pages.h"
 #include "engine/engine.h"
+#include "engine/recovery/hold.h"
 #include "engine/state/index.h"
 #include "engine/state/layout.h"
 #include "proto/format.h"
@@ -172,10 +173,10 @@ void engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t toke
     CHECK(root == e->root);
     memcpy(root->cluster_id, cluster_id, sizeof root->cluster_id);
     root->lease_token += tokens;
-    root->lease_token += hold_mark_distance(root);
-    uint64_t reached = (root->lease_token + (uint64_t)root->time_ms) / HOLD_MARK_PERIOD;
-    root->lease_token += generation > reached ? (generation - reached) * HOLD_MARK_PERIOD : 0;
-    const struct engine_block block = {
-        .table = TABLE_ROOT, .number = 0, .data = root, .size = sizeof *root};
-    put(ctx, &block);
+    hold_begin_restore(e, generation);
+    put(ctx, &(struct engine_block){.table = TABLE_ROOT, .data = root, .size = sizeof *root});
+    if (rule_in_force(e, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
+        const struct scalars *s = scalars_at(e, 0);
+        put(ctx, &(struct engine_block){.table = TABLE_SCALARS, .data = s, .size = sizeof *s});
+    }
 }

@@ -46,14 +46,15 @@ int engine_load_check(struct engine *e, uint64_t index, uint64_t digest);
 void engine_load_index(struct engine *e, unsigned part);
 
 /* Only a restore skips so many log indexes between two batches. */
-#define RESTORE_GAP_MIN (1ull << 32)
+#define RESTORE_GAP_MIN   (1ull << 32)
+#define REBASE_BLOCKS_MAX 2
 
 /* Makes a loaded state that of another cluster (a restored backup,
  * docs/internals/design/backups.md): its cluster id is this one from now on, it is on hold
- * (engine_is_on_hold), and the next lease tokens are larger by at least `tokens` than they would
+ * (recovery/hold.h), and the next lease tokens are larger by at least `tokens` than they would
  * be, so that none is given twice. They are also larger than those of every cluster with a lower
- * `generation`, which counts from 1 and grows with each restore. Of the state only one block
- * changes: put gets it.
+ * `generation`, which counts from 1 and grows with each restore. At most REBASE_BLOCKS_MAX
+ * blocks of the state change, and none is added: put gets them.
  * Deterministic: equal states stay equal. Before the first apply and outside of a checkpoint. */
 void engine_rebase(struct engine *e, const uint8_t cluster_id[16], uint64_t tokens,
                    uint64_t generation, engine_block_cb put, void *ctx);

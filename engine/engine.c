@@ -36,6 +36,8 @@
 #include "engine/payments/payment_regain.h"
 #include "engine/payments/returnable.h"
 #include "engine/precondition.h"
+#include "engine/recovery/hold.h"
+#include "engine/recovery/withheld.h"
 #include "engine/refunds/order_exchange.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/denial.h"
@@ -286,6 +288,10 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
         return user_recall(e, c, r);
     case COMMAND_DATABASE_SET:
         return database_set(e, c, r);
+    case COMMAND_HOLD_SET:
+        return hold_set(e, c, r);
+    case COMMAND_WITHHELD_IMPORT:
+        return withheld_import(e, c, r);
     case COMMAND_ORDERS_PRUNE:
         return orders_prune(e, c, r);
     case COMMAND_LINE_ENTER:
@@ -583,7 +589,8 @@ void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t si
         orders_note_restore(e, index);
     }
     e->root->index = index;
-    if (b.leader_time_ms > e->root->time_ms) {
+    bool was_frozen = hold_freezes_state(e);
+    if (b.leader_time_ms > e->root->time_ms && !was_frozen) {
         e->root->time_ms = b.leader_time_ms;
     }
     if (e->root->initialized != 0) {
@@ -623,7 +630,9 @@ void engine_apply(struct engine *e, uint64_t index, const void *batch, size_t si
     if (due_heap_first_due(&e->draws_due) <= e->root->time_ms) {
         draws_run(e);
     }
-    if (due_heap_first_due(&e->turns_due) <= e->root->time_ms) {
+    /* The batch that ends a hold still has the old time, so the orders of its turns would be overdue. */
+    bool is_frozen = was_frozen || hold_freezes_state(e);
+    if (due_heap_first_due(&e->turns_due) <= e->root->time_ms && !is_frozen) {
         turns_run(e, e->position);
     }
     if (e->digest_wanted) {

@@ -10,6 +10,7 @@
 #include "engine/state/event_kind.h"
 #include "proto/command/reply.h"
 #include "proto/record/views.h"
+#include "proto/recovery/hold_reason.h"
 
 struct engine;
 struct reply;
@@ -20,6 +21,13 @@ struct reply;
 int64_t engine_next_due_ms(const struct engine *e);
 
 /* ---- reading (any time between two applies; texts borrow until the next apply) ---- */
+
+/* Why the cluster is on hold: recovery/hold.h. */
+enum hold_reason engine_hold(const struct engine *e);
+/* Whether sku_view.withheld is valid, and whether it still has to be imported: recovery/withheld.h. Both are false in older
+ * formats. */
+bool engine_knows_withheld(const struct engine *e);
+bool engine_awaits_withheld(const struct engine *e);
 
 /* Each returns false when there is no such thing. */
 bool engine_get_sku(const struct engine *e, struct str id, struct sku_view *out);

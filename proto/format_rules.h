@@ -37,7 +37,9 @@
     RULE(STRIKES_OUTLAST_RETENTION, 8, "a payment does not remove the strike of an order that has left memory") \
     RULE(OLD_PAYMENTS_STAY_MATCHED, 8, "after the retention time, a repeated payment report can be ignored or can hide a refund") \
     RULE(RESTORE_KEEPS_PREORDERS,   8, "a restore cannot hold back more units than are in stock") \
-    RULE(CATALOGUE_SALES,           8, "there are no catalogue sales")
+    RULE(CATALOGUE_SALES,           8, "there are no catalogue sales") \
+    RULE(RECOVERY_STATE_IS_EXPLICIT, 9, "during the hold after a restore, an idempotency key that begins with restore- switches off the stock check") \
+    RULE(WITHHELD_UNITS_ARE_COUNTED, 9, "SKUs do not show their withheld units, and a stock count after a restore needs PostgreSQL")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,

@@ -3,6 +3,8 @@
 
 #include "engine/event_queue.h"
 #include "engine/payments/payment_part.h"
+#include "engine/recovery/hold_older.h"
+#include "engine/recovery/withheld.h"
 #include "engine/sales/retention.h"
 #include "engine/turns/turns.h"
 #include "proto/format.h"
@@ -39,6 +41,12 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
     }
     if (brings_rule(e, c, RULE_RETENTION_FOLLOWS_CLOSING)) {
         retention_request_pass(e);
+    }
+    if (brings_rule(e, c, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
+        s->hold = hold_older_reason(e);
+    }
+    if (brings_rule(e, c, RULE_WITHHELD_UNITS_ARE_COUNTED)) {
+        withheld_await_import(e);
     }
     e->root->format = c->format_raise.format;
     s->format_index = e->root->index;

@@ -15,7 +15,6 @@
 #include "engine/state/offers.h"
 #include "engine/state/status.h"
 #include "engine/turns/turns.h"
-#include "proto/record/held_back.h"
 
 #define UNPAID_LOOKED_AT_MAX 256 /* orders of one user in one sale */
 
@@ -85,13 +84,6 @@ const struct order_line *order_request_held(const struct order_request *q, uint3
         }
     }
     return NULL;
-}
-
-/* During the hold, the leader admits only commands of staff. */
-bool gate_is_repeated(const struct engine *e, struct str key)
-{
-    return rule_in_force(e, RULE_RESTORE_KEEPS_DECISIONS) && engine_is_on_hold(e) &&
-           held_back_has_prefix(key);
 }
 
 /* ---- the sale and the user ---- */

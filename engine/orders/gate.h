@@ -20,7 +20,7 @@ enum way {
     WAY_LATE_PAYMENT_AS_ORDER, /* its user could place the same order now */
     WAY_LATE_PAYMENT,
     WAY_LATE_PAYMENT_BY_STAFF, /* with accept_late */
-    WAY_REPEATED_EXCHANGE,     /* see gate_is_repeated */
+    WAY_REPEATED_EXCHANGE,     /* see hold_is_repeating */
     WAY_REPEATED_PAYMENT,
 };
 
@@ -58,8 +58,6 @@ enum result gate_check_user(struct engine *e, const struct order_request *q, str
 bool gate_is_open(const struct engine *e, const struct order_request *q);
 /* The order line of this SKU that the replaced order holds; NULL: none. */
 const struct order_line *order_request_held(const struct order_request *q, uint32_t sku);
-/* Whether a command repeats what the old cluster accepted before a restore. key: its own, or a payment's event ID. */
-bool gate_is_repeated(const struct engine *e, struct str key);
 void order_request_demand(const struct engine *e, const struct order_request *q,
                           struct demand *out);
 

@@ -5,6 +5,7 @@
 #include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/payments/returnable.h"
+#include "engine/recovery/hold.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/user.h"
@@ -96,7 +97,7 @@ static struct payment_outcome check_late(struct engine *e, uint32_t slot, const 
 {
     bool sent_in_time = sent_ms(e, slot, c) < order_at(e, slot)->pay_by_ms;
     struct payment_outcome outcome;
-    if (gate_is_repeated(e, c->payment.event)) {
+    if (hold_is_repeating(e, c)) {
         outcome = check_way(e, slot, WAY_REPEATED_PAYMENT);
     } else if (sent_in_time) {
         outcome = check_way(e, slot, WAY_PAYMENT_IN_TIME);

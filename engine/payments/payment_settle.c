@@ -2,13 +2,13 @@
 #include "engine/payments/payment_settle.h"
 
 #include "engine/event_queue.h"
-#include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_strike.h"
 #include "engine/orders/order_update.h"
 #include "engine/payments/returnable.h"
+#include "engine/recovery/hold.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/stock.h"
@@ -94,7 +94,7 @@ void payment_settle(struct engine *e, uint32_t slot, const struct command *c,
     if (outcome.in_time) {
         order_end(e, slot, ORDER_PAID);
     } else if (outcome.accepted) {
-        revive(e, slot, gate_is_repeated(e, c->payment.event));
+        revive(e, slot, hold_is_repeating(e, c));
     } else {
         order_set_status(e, slot, ORDER_REFUND_DUE);
     }

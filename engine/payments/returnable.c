@@ -4,13 +4,13 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/fingerprint.h"
-#include "engine/orders/gate.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_extras.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/hand_over.h"
 #include "engine/payments/payment_part.h"
+#include "engine/recovery/hold.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
 
@@ -218,7 +218,7 @@ static bool is_overruled(const struct engine *e, const struct returnable *p,
                          const struct command *c)
 {
     return p->result == RESULT_OK && rule_in_force(e, RULE_SHOP_ACCEPTS_LATE_PAYMENT) &&
-           (c->payment.accept_late || gate_is_repeated(e, c->payment.event));
+           (c->payment.accept_late || hold_is_repeating(e, c));
 }
 
 bool is_same_report(const struct engine *e, const struct returnable *p, const struct command *c)

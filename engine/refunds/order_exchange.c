@@ -28,6 +28,7 @@
 #include "engine/orders/order_replace.h"
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
+#include "engine/recovery/hold.h"
 #include "engine/refunds/exchange_price.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/refunds/order_restock.h"
@@ -193,7 +194,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     order_request_begin_instead(e, x->old, q);
     q->rest_of = x->old;
     q->keeps_deadline = true;
-    x->repeats_cart = sale_is_catalogue(e, q->sale) && gate_is_repeated(e, x->command->key);
+    x->repeats_cart = sale_is_catalogue(e, q->sale) && hold_is_repeating(e, x->command);
     if (q->held_units == 0) {
         return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
     }
@@ -230,7 +231,7 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
 static enum way find_way(const struct engine *e, const struct exchange *x)
 {
     bool adds_units = x->q.units > x->q.held_units;
-    if (!x->by_buyer && gate_is_repeated(e, x->command->key)) {
+    if (!x->by_buyer && hold_is_repeating(e, x->command)) {
         return WAY_REPEATED_EXCHANGE;
     }
     if (x->handed_over) {

@@ -14,7 +14,8 @@
 #include "engine/sales/stock_change.h"
 
 #include "engine/event_queue.h"
-#include "engine/orders/gate.h"
+#include "engine/recovery/hold.h"
+#include "engine/recovery/withheld.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 #include "proto/record/shard.h"
@@ -84,7 +85,7 @@ static enum result change(struct engine *e, uint32_t slot, const struct stock_en
 
 static bool keeps_preorders(const struct engine *e, const struct command *c)
 {
-    return rule_in_force(e, RULE_RESTORE_KEEPS_PREORDERS) && gate_is_repeated(e, c->key);
+    return rule_in_force(e, RULE_RESTORE_KEEPS_PREORDERS) && hold_is_repeating(e, c);
 }
 
 /* A restore holds back all units of lost orders, even if they were pre-orders. */
@@ -129,11 +130,13 @@ enum result stock_adjust(struct engine *e, const struct command *c, struct reply
                                       .change = c->stock_adjust.delta,
                                       .by = stock_changed_by(c, c->stock_adjust.by),
                                       .reason = c->stock_adjust.reason};
-    if (entry.change < 0 && keeps_preorders(e, c) &&
-        stock_available(e, slot) + entry.change >= -(int64_t)UINT32_MAX) {
-        return hold_back(e, slot, &entry);
+    bool may_oversell = entry.change < 0 && keeps_preorders(e, c) &&
+                        stock_available(e, slot) + entry.change >= -(int64_t)UINT32_MAX;
+    enum result result = may_oversell ? hold_back(e, slot, &entry) : change(e, slot, &entry, r);
+    if (result == RESULT_OK) {
+        withheld_apply(e, slot, c);
     }
-    return change(e, slot, &entry, r);
+    return result;
 }
 
 /* On the shelf lies what is available, what is reserved, and what is sold and not shipped yet. The
@@ -161,7 +164,10 @@ enum result stock_count(struct engine *e, const struct command *c, struct reply 
                                                       .by = stock_changed_by(c, c->stock_count.by),
                                                       .reason = c->stock_count.reason},
                                 r);
-    r->amount = result == RESULT_OK ? difference : r->amount;
+    if (result == RESULT_OK) {
+        r->amount = difference;
+        withheld_apply(e, slot, c);
+    }
     return result;
 }
 

@@ -57,17 +57,8 @@ _Static_assert(sizeof(struct root) == 392, "no padding, and for ever the same");
 _Static_assert(TABLE_COUNT <= SLABS_MAX, "a slab for each table");
 _Static_assert(TABLE_COUNT <= TABLES_MAX, "the store has room for each table");
 
-/* The mark of a restored state that is on hold. The root has no field for it, so a restore, which must raise the lease
- * token anyway, chooses one that adds up with the time to a multiple of this number. Token and time only grow, so the mark
- * is gone as soon as time moves, and their sum needs centuries to reach the next multiple. */
-#define HOLD_MARK_PERIOD (1ull << 44)
-
-/* Returns how much the lease token lacks for that mark; 0: it has the mark. */
-static inline uint64_t hold_mark_distance(const struct root *root)
-{
-    uint64_t beyond = (root->lease_token + (uint64_t)root->time_ms) % HOLD_MARK_PERIOD;
-    return beyond != 0 ? HOLD_MARK_PERIOD - beyond : 0;
-}
+/* Each restore starts a generation of lease tokens, so that no token is issued twice: see engine_rebase. */
+#define LEASE_TOKENS_PER_GENERATION (1ull << 44)
 
 /* One record: the scalars of later formats. A new one takes the place of a reserved one. */
 struct scalars {
@@ -88,8 +79,10 @@ struct scalars {
     uint64_t event_base; /* ring: a sequence number whose slot is 0; since format 7 */
     /* The pass of retention.c, since format 8: its next slot, or 0; and 1 if another pass must follow. */
     uint32_t retention_slot, retention_again;
-    uint64_t last_strike; /* the number of the newest strike: see denial.c; since format 8 */
-    uint64_t reserved[48];
+    uint64_t last_strike;     /* the number of the newest strike: see denial.c; since format 8 */
+    uint32_t hold;            /* enum hold_reason: see recovery/hold.h; since format 9 */
+    uint32_t awaits_withheld; /* 1: see recovery/withheld.h; since format 9 */
+    uint64_t reserved[47];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 
@@ -131,6 +124,12 @@ struct sku_more {
         returns; /* how often units came free while entries waited; it wraps; only in format 5 */
 };
 _Static_assert(sizeof(struct sku_more) == 40, "no padding");
+
+/* Units on the shelf that `received` does not count, in the slot of the SKU's record. Since format 9. */
+struct sku_shelf {
+    int64_t withheld; /* see recovery/withheld.h */
+};
+_Static_assert(sizeof(struct sku_shelf) == 8, "no padding");
 
 /* The last times that units were added to a SKU, the oldest first: see leftover.c. Since format 7. */
 #define ADDITIONS_MAX 8

@@ -44,9 +44,6 @@ struct wanted_user engine_wanted_user(const struct engine *e);
 struct str engine_wanted_owner(const struct engine *e, uint64_t order);
 /* Whether memory has recalled orders that will leave it when their room is needed. */
 bool engine_can_evict_orders(const struct engine *e);
-/* The state was restored from a backup (engine_rebase), and its time has not moved since. The leader acts on it
- * (server/group/holds/hold.h), and the gate for units knows repeated commands by it. */
-bool engine_is_on_hold(const struct engine *e);
 /* Whether anybody waits in the waiting line of any sale. */
 bool engine_has_waiting_entries(const struct engine *e);
 /* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */

@@ -6,6 +6,7 @@
 #include "engine/orders/order_strike.h"
 #include "engine/orders/order_texts.h"
 #include "engine/payments/returnable.h"
+#include "engine/recovery/withheld.h"
 #include "engine/refunds/goodwill.h"
 #include "engine/refunds/unit_worth.h"
 #include "engine/sales/denial.h"
@@ -34,6 +35,7 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
         .sold = f.sold,
         .received = f.received,
         .missing = f.missing,
+        .withheld = withheld_units(e, slot),
         .low_units = sku_more_at(e, slot)->low_units,
         .oversell_allowance = s->oversell_allowance,
         .parts.count = s->parts_count,

@@ -16,26 +16,47 @@
 #define KIND_HAS_CLAIMS    128u
 #define KIND_HAS_CONDITION 64u
 #define KIND_HAS_AUTHOR    (KIND_HAS_CLAIMS | KIND_HAS_CONDITION)
-enum { HEAD_CONDITION = 1, HEAD_CLAIMS = 2 };
+enum { HEAD_CONDITION = 1, HEAD_CLAIMS = 2, HEAD_REPEATED = 4, HEAD_WITHHELD = 8 };
+#define HEAD_KNOWN (HEAD_CONDITION | HEAD_CLAIMS | HEAD_REPEATED | HEAD_WITHHELD)
 _Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for these bits");
+
+static void code_recovery_fields(struct codec *c, struct command *p, uint8_t mask)
+{
+    if (c->reading) {
+        p->is_repeated = (mask & HEAD_REPEATED) != 0;
+    }
+    if ((mask & HEAD_WITHHELD) != 0) {
+        code_i64(c, &p->withheld_change, -STOCK_MAX, STOCK_MAX);
+        code_only_if(c, p->withheld_change != 0);
+        code_rule(c, p->kind == COMMAND_STOCK_ADJUST || p->kind == COMMAND_STOCK_COUNT);
+    }
+}
 
 /* Who has the command carried out. Returns, as bits of the kind, what else stands before the scope. */
 static uint8_t code_author(struct codec *c, struct command *p)
 {
-    struct command_author *a = &p->author;
+    struct command_author nobody = {STR_LITERAL(""), STR_LITERAL(""), STR_LITERAL("")};
+    struct command_author *a = c->reading || author_is_known(&p->author) ? &p->author : &nobody;
     uint8_t mask = 0;
     if (!c->reading) {
         mask = (uint8_t)((p->if_version != 0 ? HEAD_CONDITION : 0) |
-                         (p->claims_version != 0 ? HEAD_CLAIMS : 0));
+                         (p->claims_version != 0 ? HEAD_CLAIMS : 0) |
+                         (p->is_repeated ? HEAD_REPEATED : 0) |
+                         (p->withheld_change != 0 ? HEAD_WITHHELD : 0));
     }
     struct str credential = code_str(c, &a->credential), person = code_str(c, &a->person),
                from = code_str(c, &a->from);
     code_u8(c, &mask, 0, UINT8_MAX);
-    code_rule(c, c->wrong || ((credential.len == 0 || credential_name_is_valid(credential)) &&
-                              (person.len == 0 || str_is_name(person, BY_SIZE_MAX)) &&
-                              str_is_name(from, AUTHOR_FROM_SIZE_MAX)));
+    code_recovery_fields(c, p, mask);
+    if (from.len == 0) {
+        code_rule(c, credential.len == 0 && person.len == 0 && command_has_recovery_fields(p));
+    } else {
+        code_rule(c, c->wrong || ((credential.len == 0 || credential_name_is_valid(credential)) &&
+                                  (person.len == 0 || str_is_name(person, BY_SIZE_MAX)) &&
+                                  str_is_name(from, AUTHOR_FROM_SIZE_MAX)));
+    }
     if (c->reading) {
-        p->newer_bits = mask & ~(uint32_t)(HEAD_CONDITION | HEAD_CLAIMS);
+        p->newer_bits = mask & ~(uint32_t)HEAD_KNOWN;
     }
     return (uint8_t)(((mask & HEAD_CONDITION) != 0 ? KIND_HAS_CONDITION : 0) |
                      ((mask & HEAD_CLAIMS) != 0 ? KIND_HAS_CLAIMS : 0));
@@ -48,13 +69,15 @@ CODEC_INLINE void code_head(struct codec *c, struct command *p)
     if (!c->reading) {
         kind |= p->claims_version != 0 ? KIND_HAS_CLAIMS : 0;
         kind |= p->if_version != 0 ? KIND_HAS_CONDITION : 0;
-        kind |= author_is_known(&p->author) ? KIND_HAS_AUTHOR : 0;
+        kind |= author_is_known(&p->author) || command_has_recovery_fields(p) ? KIND_HAS_AUTHOR : 0;
     }
     code_u8(c, &kind, 0, UINT8_MAX);
     if (c->reading) {
         p->claims_version = 0;
         p->if_version = 0;
         p->author.from.len = 0;
+        p->is_repeated = false;
+        p->withheld_change = 0;
         p->newer_bits = 0;
     }
     if ((kind & KIND_HAS_AUTHOR) == KIND_HAS_AUTHOR) {

@@ -12,6 +12,8 @@
  *             | u8 kind + 192, str8 credential, str8 person, str8 from, u8 mask, what it names, str8 scope, str8 key,
  *               body(kind)
  *
+ * In the last form, `from` is empty if the command needs the mask but has no author.
+ *
  * Identity of a request: (scope, key). Scope is whose key it is: "u:" user id, "k:" API key name,
  * "pay" for payment events, "sys" for the cluster itself. A command without key (empty) is
  * idempotent by nature: putting the same thing, acknowledging, marking. */
@@ -26,6 +28,7 @@
 #include "proto/record/sale_definition.h"
 #include "proto/record/sale_page.h"
 #include "proto/record/sku_parts.h"
+#include "proto/recovery/hold_reason.h"
 
 #define COMMAND_IF_PRESENT UINT64_MAX
 #define COMMAND_IF_ABSENT  (UINT64_MAX - 1)
@@ -109,6 +112,11 @@ struct command {
     uint64_t if_version;
     /* Since format 4, and only from nodes: then the audit log gets an entry. Likewise no part of that. */
     struct command_author author;
+    /* Since format 9: it repeats a change that a restore has lost. See hold_is_repeating in engine/recovery/hold.h.
+     * This field and the next are not part of a command's identity, so a retry is recognized across a raise. */
+    bool is_repeated;
+    /* Since format 9, of adjustments and counts: it is added to the SKU's withheld units if the command succeeds. */
+    int64_t withheld_change;
     const uint8_t *body; /* set by decode: the encoded body, for the fingerprint */
     uint32_t body_size;
     uint32_t newer_bits; /* set by decode: fields that only a newer program knows */
@@ -288,6 +296,13 @@ struct command {
             bool none;
         } database_set;
         struct {
+            uint8_t reason; /* HOLD_REASON_ROLLBACK, or HOLD_REASON_NONE to end the hold */
+        } hold_set;
+        struct {
+            struct str sku; /* empty: all SKUs have been imported */
+            int64_t units;  /* 0..STOCK_MAX */
+        } withheld_import;
+        struct {
             uint64_t before_index; /* orders that were placed before this log index; not 0 */
         } orders_prune;
         struct {
@@ -344,6 +359,11 @@ bool command_has_key(const void *data, size_t size);
 static inline bool command_is_of_user(const struct command *c)
 {
     return c->scope.len > 2 && memcmp(c->scope.ptr, "u:", 2) == 0;
+}
+
+static inline bool command_has_recovery_fields(const struct command *c)
+{
+    return c->is_repeated || c->withheld_change != 0;
 }
 
 /* The user who must own the order that the command changes; empty: anybody may. */

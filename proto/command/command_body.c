@@ -513,6 +513,14 @@ void command_code_body(struct codec *c, struct command *p)
     case COMMAND_DATABASE_SET:
         code_flag(c, &p->database_set.none);
         return;
+    case COMMAND_HOLD_SET:
+        code_u8(c, &p->hold_set.reason, HOLD_REASON_NONE, HOLD_REASON_ROLLBACK);
+        code_rule(c, p->hold_set.reason != HOLD_REASON_RESTORE);
+        return;
+    case COMMAND_WITHHELD_IMPORT:
+        code_id_or_none(c, &p->withheld_import.sku);
+        code_i64(c, &p->withheld_import.units, 0, p->withheld_import.sku.len > 0 ? STOCK_MAX : 0);
+        return;
     case COMMAND_ORDERS_PRUNE:
         code_u64(c, &p->orders_prune.before_index, 1, UINT64_MAX);
         return;

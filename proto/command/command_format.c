@@ -27,6 +27,7 @@ enum checker { BOTH, LEADER };
     TABLE(IS(ORDER_RECALL),    BOTH,               order_texts_format(RECALLED->texts)) \
     TABLE(IS(LIMITS_RAISE),    BOTH,               limits_format(&c->limits_raise)) \
     /*    command                checker format, if it has this */ \
+    FIELD(true,                  BOTH,   9, command_has_recovery_fields(c)) \
     FIELD(IS(PAYMENT_REPORT),    BOTH,   8, c->payment.accept_late) \
     FIELD(IS(ORDER_CANCEL),      BOTH,   8, IS_CART(c->order_cancel)) \
     FIELD(IS(ORDER_EXCHANGE),    BOTH,   8, IS_CART(c->order_exchange)) \

@@ -194,6 +194,8 @@ static const struct {
         .traits = KIND_MOVES_STOCK | KIND_REPEATABLE,
         .order = AT(payment_progress.order), .about = AT(payment_progress.payment)},
     [COMMAND_DRAW_STORED] = {.format = 7, .traits = KIND_OF_NODES},
+    [COMMAND_HOLD_SET] = {.format = 9, .traits = KIND_OF_NODES},
+    [COMMAND_WITHHELD_IMPORT] = {.format = 9, .traits = KIND_OF_NODES},
     /* clang-format on */
 };
 

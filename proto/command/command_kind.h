@@ -54,8 +54,10 @@ enum command_kind {
     COMMAND_PAYMENT_PROGRESS = 44, /* a payment is under way, or has failed */
     COMMAND_USER_RECALL = 45,      /* what a user has bought by orders that left memory */
     COMMAND_DRAW_STORED = 46,      /* PostgreSQL has the sealed list of a draw */
+    COMMAND_HOLD_SET = 47,         /* begins the hold after a rollback, or ends any hold */
+    COMMAND_WITHHELD_IMPORT = 48,  /* the withheld units that an older format kept in PostgreSQL */
 };
-#define COMMAND_KIND_MAX 46
+#define COMMAND_KIND_MAX 48
 
 enum kind_trait {
     KIND_GROWS = 1, /* takes memory and disk: refused while the leader's disk is short of space */

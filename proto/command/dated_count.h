@@ -19,7 +19,7 @@ int64_t dated_count_total(const struct command *count, int64_t sold);
 void dated_count_set_total(struct command *count, int64_t total);
 
 /* Dates a count exactly. The result depends only on the arguments, so a retry sends the same command. Returns false, and
- * changes nothing, if the count has more unshipped units than were sold. Call held_back_deduct first. */
+ * changes nothing, if the count has more unshipped units than were sold. Call withheld_deduct first. */
 bool dated_count_set_sold(struct command *count, int64_t sold);
 
 /* For a count that was taken at an unknown time between two readings of `sold`: the possible total that is nearest to

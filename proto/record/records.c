@@ -33,6 +33,7 @@ static const struct record_field sku[] = {
     {RECORD_FIELD_LIST(struct sku_view, Holdfast__Sku, "parts", parts.items, parts.count, parts,
                        record_sku_part),
      .how = SHOW_FILLED},
+    {SKU("withheld", withheld, SHOW_FILLED)},
 };
 ROWS(record_sku, holdfast__sku__descriptor, sku);
 

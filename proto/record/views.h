@@ -15,6 +15,7 @@ struct sku_view {
     /* available + reserved + sold = received + missing */
     int64_t available, reserved, sold, received;
     int64_t missing;            /* units that orders hold, and that were written off */
+    int64_t withheld;           /* for orders that a restore has lost; not part of received */
     int64_t low_units;          /* with so many available, or fewer, stock is low; 0: it never is */
     int64_t oversell_allowance; /* the largest that any offer of it has had */
     struct sku_parts parts; /* with parts, the figures are those that the scarcest part allows */

@@ -26,6 +26,7 @@
 #include "server/group/copies/draw_copy.h"
 #include "server/group/holds/hold.h"
 #include "server/group/holds/two_histories.h"
+#include "server/group/holds/withheld_import.h"
 #include "server/group/install.h"
 #include "server/group/members.h"
 #include "server/group/reads/order_reads.h"
@@ -86,7 +87,7 @@ static void start_leading(struct group *g)
     persist_driver_lead(g->persist, g->term);
     two_histories_lead(g->histories);
     beginning_reset(g->beginning);
-    if (engine_is_on_hold(g->engine)) {
+    if (engine_hold(g->engine) == HOLD_REASON_RESTORE) {
         log_warn("this cluster was restored from a backup and accepts no orders until its losses "
                  "are settled: see holdfastctl cluster resume --dry-run");
     }
@@ -194,7 +195,7 @@ static uint64_t monotonic_cb(void *ctx)
 static void answered_cb(void *ctx, struct submit_work *work)
 {
     struct group *g = ctx;
-    if (!recalls_answered(g->recalls, work)) {
+    if (!recalls_answered(g->recalls, work) && !withheld_import_answered(g->withheld, work)) {
         g->host.answered(g->host.ctx, work);
     }
 }
@@ -205,14 +206,19 @@ static Holdfast__Status archived_cb(void *ctx, const struct submit_work *work, s
     return recalls_answer(g->recalls, work, reply);
 }
 
-static bool propose_own_cb(void *ctx, const struct command *command)
+bool group_propose_own(struct group *g, const struct command *command)
 {
-    struct group *g = ctx;
     uint8_t encoded[COMMAND_SIZE_MAX];
     size_t size = command_encode(command, encoded, sizeof encoded);
     CHECK(size > 0);
+    return submit_queue_add_own(g->queue, encoded, size);
+}
+
+static bool propose_own_cb(void *ctx, const struct command *command)
+{
+    struct group *g = ctx;
     CHECK(command_format(command) <= group_format(g));
-    return g->role == REPLICA_LEADER && g->ready && submit_queue_add_own(g->queue, encoded, size);
+    return g->role == REPLICA_LEADER && g->ready && group_propose_own(g, command);
 }
 
 /* ---- what others ask ---- */
@@ -412,6 +418,7 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
     settings_tick(g->settings, now_ms);
     if (!g->ended) {
         two_histories_tick(g->histories, now_ms);
+        withheld_import_tick(g->withheld, now_ms);
         audit_copy_tick(g->audit_copy, now_ms);
         draw_copy_tick(g->draw_copy, now_ms);
         schema_watch_tick(&g->schema_watch, g, now_ms);
@@ -456,6 +463,7 @@ struct group *group_create(uv_loop_t *loop, const struct group_config *config,
     g->settings = settings_create(g);
     g->beginning = beginning_create(g);
     g->histories = two_histories_create(g);
+    g->withheld = withheld_import_create(g);
     CHECK(fine_timer_init(&g->pace, loop) == 0);
     return g;
 }
@@ -542,6 +550,7 @@ static void handle_closed_cb(uv_handle_t *handle)
     draw_copy_destroy(g->draw_copy);
     beginning_destroy(g->beginning);
     two_histories_destroy(g->histories);
+    withheld_import_destroy(g->withheld);
     free(g);
     closed(ctx);
 }

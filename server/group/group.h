@@ -85,6 +85,7 @@ struct backup_source;
 struct members;
 struct settings;
 struct two_histories;
+struct withheld_import;
 struct beginning;
 struct installs;
 struct chunk_source;
@@ -130,6 +131,7 @@ struct group {
     struct settings *settings;
     struct beginning *beginning;
     struct two_histories *histories;
+    struct withheld_import *withheld;
 
     /* group.c's own */
     bool ended;             /* group_end was called */
@@ -172,6 +174,7 @@ int group_join(struct group *g, struct group_state *state);
  *     members             the change of the membership under way
  *     settings            the same for settings of the cluster
  *     two_histories       whether PostgreSQL has another history of this cluster
+ *     withheld_import     the withheld units of an older format, after a raise
  *     audit_copy          new entries of the audit log go to PostgreSQL
  *     draw_copy           so do the sealed lists of draws
  *     schema_watch        whether PostgreSQL has the migrations of the data format
@@ -189,6 +192,10 @@ void group_end(struct group *g);
 bool group_is_busy(struct group *g);
 /* Closes persister, replica and checkpoint, then frees the group. */
 void group_close(struct group *g, void (*closed)(void *ctx), void *ctx);
+
+/* Queues a command of the leader itself, whose reply is not kept. Returns false if the queue is full. */
+struct command;
+bool group_propose_own(struct group *g, const struct command *command);
 
 /* The format in force: what may be proposed (proto/format.h). */
 uint32_t group_format(const struct group *g);

@@ -24,6 +24,7 @@
 #include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
+#include "proto/format_rules.h"
 #include "server/group/holds/hold.h"
 #include "storage/postgres/schema/schema_look.h"
 
@@ -83,6 +84,13 @@ static bool refuse_format(const struct settings *r, uint32_t format, char *messa
                  FORMAT_NEWEST);
         return true;
     }
+    /* Commands that settle losses could be logged in the old form and applied in the new one. */
+    if (hold_is_on(r->group) && format_has_rule(format, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
+        snprintf(message, size,
+                 "the cluster is on hold: finish the recovery that holdfastctl status names, then "
+                 "try again");
+        return true;
+    }
     if (find_older(r->group, format, older, sizeof older)) {
         snprintf(
             message, size,
@@ -112,10 +120,10 @@ static bool refuse_database(const struct settings *r, bool none, char *message, 
     return why != NULL;
 }
 
-/* Any batch with a later time ends the hold, so the command for that is one that changes nothing. */
+/* hold_end makes the command that is proposed for it, which depends on the format. */
 static bool ends_hold(const struct command *c)
 {
-    return c->kind == COMMAND_DIGEST_MARK;
+    return c->kind == COMMAND_HOLD_SET;
 }
 
 static bool is_in_force(const struct group *g, const struct command *c)
@@ -133,18 +141,14 @@ static void propose(struct settings *r)
 {
     struct group *g = r->group;
     const struct command *c = &r->change;
-    uint8_t encoded[COMMAND_SIZE_MAX];
-    size_t size = command_encode(c, encoded, sizeof encoded);
-    CHECK(size > 0);
-    if (!submit_queue_add_own(g->queue, encoded, size)) {
+    bool is_queued = ends_hold(c) ? hold_end(g) : group_propose_own(g, c);
+    if (!is_queued) {
         finish(r, HOLDFAST__STATUS__STATUS_BUSY, "");
         return;
     }
-    if (ends_hold(c)) {
-        hold_release(g);
-    } else if (c->kind == COMMAND_FORMAT_RAISE) {
+    if (c->kind == COMMAND_FORMAT_RAISE) {
         log_info("raising the format from %u to %u", group_format(g), c->format_raise.format);
-    } else {
+    } else if (c->kind == COMMAND_DATABASE_SET) {
         log_info("this cluster has %s", c->database_set.none ? "no database" : "a database");
     }
     r->term = g->term;
@@ -186,7 +190,7 @@ static struct command command_of(const Holdfast__Request *request)
         c.kind = COMMAND_FORMAT_RAISE;
         c.format_raise.format = request->format_raise->format;
     } else if (request->body_case == HOLDFAST__REQUEST__BODY_CLUSTER_RESUME) {
-        c.kind = COMMAND_DIGEST_MARK;
+        c.kind = COMMAND_HOLD_SET;
     } else {
         c.kind = COMMAND_DATABASE_SET;
         c.database_set.none = request->database_set->none;

@@ -144,7 +144,7 @@ static uint8_t describe(const struct node *n, const Holdfast__Request *r, char *
         snprintf(about, size, "format %u", r->format_raise->format);
         break;
     case HOLDFAST__REQUEST__BODY_CLUSTER_RESUME:
-        if (engine_is_on_hold(n->group->engine)) {
+        if (engine_hold(n->group->engine) == HOLD_REASON_RESTORE) {
             char time[CLOCK_RFC3339_SIZE];
             clock_format_rfc3339(engine_time_ms(n->group->engine), time);
             action = AUDIT_CLUSTER_RESUME;

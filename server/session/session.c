@@ -29,6 +29,8 @@
 #include "proto/node/submit_times.h"
 #include "server/group/copies/audit_copy.h"
 #include "server/group/holds/hold.h"
+#include "server/group/holds/translate.h"
+#include "server/group/holds/withheld_import.h"
 #include "server/group/recalls.h"
 #include "server/health/disk_guard.h"
 #include "server/node_internal.h"
@@ -167,7 +169,7 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
 {
     struct node *n = s->node;
     struct command c;
-    uint8_t signed_one[COMMAND_SIZE_MAX];
+    uint8_t rewritten[COMMAND_SIZE_MAX]; /* c borrows from the original, not from this */
     if (command_kind_of(data, size) > COMMAND_KIND_MAX) { /* of a newer client */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     }
@@ -182,12 +184,21 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
     uint32_t format = group_format(n->group);
     if (author != NULL && format >= command_kind_format(COMMAND_NOTE)) {
         author_sign(&c, author);
-        size = command_encode(&c, signed_one, sizeof signed_one);
-        data = signed_one;
+        size = command_encode(&c, rewritten, sizeof rewritten);
+        data = rewritten;
         CHECK(size > 0);
     }
     if (format < FORMAT_NEWEST && !command_can_be_proposed(&c, format)) { /* until it is raised */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
+    }
+    enum translation translation = translate_command(n->group, &c);
+    if (translation == TRANSLATION_LATER) {
+        return HOLDFAST__STATUS__STATUS_BUSY;
+    }
+    if (translation == TRANSLATION_DONE) {
+        size = command_encode(&c, rewritten, sizeof rewritten);
+        data = rewritten;
+        CHECK(size > 0);
     }
     if (!hold_admits(n->group, &c, !by_program && author_is_staff(author))) {
         return HOLDFAST__STATUS__STATUS_ON_HOLD;
@@ -204,6 +215,9 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
     }
     if (recalls_hold(n->group->recalls, &c)) {
         return HOLDFAST__STATUS__STATUS_BUSY;
+    }
+    if (c.withheld_change != 0) {
+        withheld_import_restart(n->group->withheld);
     }
     return submit_queue_add(n->group->queue, work, position, data, size)
                ? HOLDFAST__STATUS__STATUS_OK

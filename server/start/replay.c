@@ -94,7 +94,7 @@ int64_t replay_time_ms(const struct replay *r)
 
 bool replay_is_on_hold(const struct replay *r)
 {
-    return engine_is_on_hold(r->engine);
+    return engine_hold(r->engine) == HOLD_REASON_RESTORE;
 }
 
 uint32_t replay_database_shards(const struct replay *r)

@@ -35,8 +35,9 @@ struct restore {
     char *error;
     uint8_t cluster_id[LINK_CLUSTER_ID_SIZE];
     struct replica_member members[REPLICA_MEMBERS_MAX];
-    uint8_t root[ENGINE_BLOCK_SIZE_MAX]; /* the one block that changes */
-    struct engine_block changed;
+    struct engine_block changed[REBASE_BLOCKS_MAX];
+    uint8_t changed_data[REBASE_BLOCKS_MAX][ENGINE_BLOCK_SIZE_MAX];
+    size_t changed_count;
     struct checkpoint_meta meta;
     struct replica_position position;
     bool made_directory, disk_failed;
@@ -107,13 +108,15 @@ static enum restore_result check_arguments(struct restore *r)
 
 /* ---- the state ---- */
 
-static void keep_root(void *ctx, const struct engine_block *block)
+static void keep_changed(void *ctx, const struct engine_block *block)
 {
     struct restore *r = ctx;
-    CHECK(block->size <= sizeof r->root);
-    memcpy(r->root, block->data, block->size);
-    r->changed = *block;
-    r->changed.data = r->root;
+    size_t i = r->changed_count++;
+    CHECK(i < REBASE_BLOCKS_MAX);
+    CHECK(block->size <= sizeof r->changed_data[i]);
+    memcpy(r->changed_data[i], block->data, block->size);
+    r->changed[i] = *block;
+    r->changed[i].data = r->changed_data[i];
 }
 
 _Static_assert(RESTORE_INDEX_GAP >= RESTORE_GAP_MIN, "the engine recognizes a restore by its gap");
@@ -187,7 +190,7 @@ static enum restore_result prepare(struct restore *r)
     uint64_t index = (first != 0 ? first : lowest) - 1;
     uint64_t term = (old.term / RESTORE_TERMS + 1) * RESTORE_TERMS;
     CHECK(log_seed_position(r->members, r->config->members_count, index, term, &r->position) == 0);
-    engine_rebase(e, r->cluster_id, RESTORE_INDEX_GAP, index / RESTORE_INDEX_GAP, keep_root, r);
+    engine_rebase(e, r->cluster_id, RESTORE_INDEX_GAP, index / RESTORE_INDEX_GAP, keep_changed, r);
     r->meta = (struct checkpoint_meta){.index = h->index,
                                        .term = term,
                                        .digest = engine_digest(e),
@@ -307,8 +310,12 @@ static enum restore_result disk_failed(struct restore *r)
 static int copy_cb(void *ctx, const struct engine_block *block)
 {
     struct restore *r = ctx;
-    bool root = block->table == r->changed.table && block->number == r->changed.number;
-    const struct engine_block *b = root ? &r->changed : block;
+    const struct engine_block *b = block;
+    for (size_t i = 0; i < r->changed_count; i++) {
+        if (block->table == r->changed[i].table && block->number == r->changed[i].number) {
+            b = &r->changed[i];
+        }
+    }
     uint32_t head[3] = {b->table, b->number, b->size};
     text_append(&r->records, head, sizeof head);
     text_append(&r->records, b->data, b->size);

@@ -308,12 +308,18 @@ void fairness_apply(struct fairness *f, struct engine *e, uint64_t index, const 
     f->staff_acted = false;
     CHECK(batch_open(&f->batch, batch, size) == 0);
     read_next_command(f);
+    bool was_on_hold = engine_hold(e) != HOLD_REASON_NONE;
     engine_apply(e, index, batch, size, observe_reply, f);
     if (engine_initialized(e)) {
         observe(f, false, 0);
         check_turns(f);
-        progress_check_entries(f);
-        if (has_room_for_orders(e)) {
+        bool had_turns = !was_on_hold && engine_hold(e) == HOLD_REASON_NONE;
+        if (had_turns) {
+            progress_check_entries(f);
+        } else {
+            progress_restart(f);
+        }
+        if (had_turns && has_room_for_orders(e)) {
             holds_prepare(f);
         } else {
             holds_forget(f);

@@ -53,8 +53,28 @@ static struct command_sale sale(void)
     return s;
 }
 
-/* A catalogue, and a priced cart with more order lines than other sales allow. */
 #define CATALOGUE_FIRST 57
+#define RECOVERY_FIRST  (CATALOGUE_FIRST + 2)
+static bool recovery_example(unsigned i, struct command *c)
+{
+    switch (i - RECOVERY_FIRST) {
+    case 0:
+        *c = (struct command){COMMAND_HOLD_SET, T("sys"), .hold_set = {HOLD_REASON_NONE}};
+        return true;
+    case 1:
+        *c = (struct command){COMMAND_WITHHELD_IMPORT, T("sys"), .withheld_import = {T("A"), 2}};
+        return true;
+    case 2:
+        *c = (struct command){COMMAND_STOCK_ADJUST,  T("k:ctl"),
+                              T("release"),          .is_repeated = true,
+                              .withheld_change = -1, .stock_adjust = {T("A"), T(""), 1, T("")}};
+        return true;
+    default:
+        return false;
+    }
+}
+
+/* A catalogue, and a priced cart with more order lines than other sales allow. */
 static bool catalogue_example(unsigned i, struct command *c)
 {
     switch (i - CATALOGUE_FIRST) {
@@ -78,7 +98,7 @@ static bool catalogue_example(unsigned i, struct command *c)
         }
         return true;
     default:
-        return false;
+        return recovery_example(i, c);
     }
 }
 

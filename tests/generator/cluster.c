@@ -65,6 +65,12 @@ void make_database(struct generator *g, struct command *c)
     c->database_set.none = one_in(g, 2);
 }
 
+void make_hold(struct generator *g, struct command *c)
+{
+    bool ends = engine_hold(g->engine) != HOLD_REASON_NONE ? !one_in(g, 4) : one_in(g, 4);
+    c->hold_set.reason = ends ? HOLD_REASON_NONE : HOLD_REASON_ROLLBACK;
+}
+
 /* The texts that read_order has not copied. */
 static void keep_texts(struct generator *g, struct order_view *o)
 {

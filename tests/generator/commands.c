@@ -39,6 +39,8 @@ static const struct {
     [COMMAND_LIMITS_RAISE] = {.weight = 2, .make = make_limits},
     [COMMAND_PERSIST_ACK] = {.weight = 14, .make = make_ack},
     [COMMAND_DATABASE_SET] = {.weight = 1, .make = make_database},
+    [COMMAND_HOLD_SET] = {.weight = 2, .make = make_hold},
+    [COMMAND_WITHHELD_IMPORT] = {.weight = 3, .make = make_withheld_import},
     [COMMAND_ORDER_RECALL] = {.weight = 20, .make = make_recall},
     [COMMAND_USER_RECALL] = {.weight = 2, .make = make_user_recall},
     [COMMAND_ORDERS_PRUNE] = {.weight = 1, .make = make_pruning},
@@ -114,6 +116,10 @@ void generator_command(struct generator *g, enum command_kind kind, struct comma
     if (command_kind_is(kind, KIND_TAKES_CONDITION) && uses(g, 3, 6)) {
         c->if_version = some_condition(g, c);
     }
+    if (kind == COMMAND_STOCK_ADJUST || kind == COMMAND_STOCK_COUNT) {
+        c->withheld_change = uses(g, 9, 3) ? generator_number(g, 0, 6, STOCK_MAX) - 2 : 0;
+    }
+    c->is_repeated = engine_hold(g->engine) != HOLD_REASON_NONE && uses(g, 9, 2);
     bool may_have_author = !command_kind_is(kind, KIND_OF_NODES) || is_hostile(g);
     bool needs_author = kind == COMMAND_NOTE && !one_in(g, g->population.mistake_one_in);
     if (may_have_author && uses(g, 4, needs_author ? 1 : g->population.author_one_in)) {

@@ -153,6 +153,8 @@ void make_format_raise(struct generator *g, struct command *c);
 void make_limits(struct generator *g, struct command *c);
 void make_ack(struct generator *g, struct command *c);
 void make_database(struct generator *g, struct command *c);
+void make_hold(struct generator *g, struct command *c);
+void make_withheld_import(struct generator *g, struct command *c);
 void make_user_recall(struct generator *g, struct command *c);
 void make_recall(struct generator *g, struct command *c);
 void make_pruning(struct generator *g, struct command *c);

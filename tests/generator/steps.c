@@ -135,6 +135,9 @@ static enum command_kind suitable_kind(struct generator *g, enum command_kind ki
     if (one_in(g, 4) && find_sale(g, awaits_draw, &sale)) {
         return COMMAND_SALE_DRAW;
     }
+    if (engine_hold(g->engine) != HOLD_REASON_NONE && uses(g, 9, 6)) {
+        return COMMAND_HOLD_SET; /* Time must not stand still for long. */
+    }
     if (g->format < 2 && kind == COMMAND_PAYMENT_REPORT) {
         kind = COMMAND_PAYMENT_APPLY;
     } else if (g->format < 2 && kind == COMMAND_PAYMENT_RETURNED) {

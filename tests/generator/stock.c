@@ -92,6 +92,14 @@ void make_count(struct generator *g, struct command *c)
     c->stock_count.by = some_by(g);
 }
 
+void make_withheld_import(struct generator *g, struct command *c)
+{
+    c->withheld_import.sku = one_in(g, 3) ? NO_TEXT : some_stock(g);
+    if (c->withheld_import.sku.len > 0) {
+        c->withheld_import.units = generator_number(g, 0, 5, STOCK_MAX);
+    }
+}
+
 /* It often includes units that orders hold. */
 void make_write_off(struct generator *g, struct command *c)
 {

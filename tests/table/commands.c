@@ -332,6 +332,8 @@ static void read_key(struct scenario *s, struct command *c)
                  (c->kind == COMMAND_ORDER_REFUND && command_format(c) > 1) ||
                  (c->kind == COMMAND_ORDER_EXTEND && c->order_extend.extend_ms != 0);
     c->claims_version = (uint32_t)word_option_number(s, "checked", 0);
+    c->is_repeated = word_option_number(s, "repeated", 0) != 0;
+    c->withheld_change = word_option_number(s, "withhold", 0);
     c->if_version = command_kind_is(c->kind, KIND_TAKES_CONDITION) ? read_condition(s)
                                                                    : 0; /* others have their own */
     if (scope != NULL) {
@@ -506,6 +508,14 @@ bool scenario_read_command(struct scenario *s, struct command *c)
     } else if (strcmp(verb, "stored") == 0) {
         c->kind = COMMAND_DRAW_STORED;
         c->draw_stored.sale = str_from(word_at(s, 1));
+    } else if (strcmp(verb, "hold") == 0) {
+        c->kind = COMMAND_HOLD_SET;
+        c->hold_set.reason =
+            strcmp(word_at(s, 1), "end") == 0 ? HOLD_REASON_NONE : HOLD_REASON_ROLLBACK;
+    } else if (strcmp(verb, "import") == 0) {
+        c->kind = COMMAND_WITHHELD_IMPORT;
+        c->withheld_import.sku = text_option(s, "sku");
+        c->withheld_import.units = word_option_number(s, "units", 0);
     } else if (strcmp(verb, "database") == 0) {
         c->kind = COMMAND_DATABASE_SET;
         c->database_set.none = strcmp(word_at(s, 1), "none") == 0;

@@ -1,6 +1,7 @@
 /* Owns: the names that a table has for what can be seen of the state, and the comparison. */
 #include "engine/engine.h"
 #include "engine/state/stats.h"
+#include "engine/state/status.h"
 #include "engine/views.h"
 #include "tests/table/scenario.h"
 
@@ -147,9 +148,27 @@ static bool sku_field(const struct scenario *s, char *const *of, const char *nam
         {"sold", v.sold},
         {"received", v.received},
         {"missing", v.missing},
+        {"withheld", v.withheld},
         {"low", v.low_units},
         {"version", (int64_t)v.version},
         {"allowance", v.oversell_allowance},
+    };
+    return pick(fields, ARRAY_COUNT(fields), name, out);
+}
+
+static bool cluster_field(const struct scenario *s, char *const *of, const char *name,
+                          char out[static VALUE_SIZE])
+{
+    static const char *const holds[] = {[HOLD_REASON_NONE] = "none",
+                                        [HOLD_REASON_RESTORE] = "restore",
+                                        [HOLD_REASON_ROLLBACK] = "rollback"};
+    (void)of;
+    if (strcmp(name, "hold") == 0) {
+        return str_copy(out, VALUE_SIZE, str_from(holds[engine_hold(s->engine)]));
+    }
+    const struct field fields[] = {
+        {"time", engine_time_ms(s->engine)},
+        {"knows_withheld", engine_knows_withheld(s->engine)},
     };
     return pick(fields, ARRAY_COUNT(fields), name, out);
 }
@@ -583,7 +602,7 @@ void scenario_expect(struct scenario *s)
         {"order", 1, order_field},   {"eligibility", 2, eligibility_field},
         {"denial", 1, denial_field}, {"lease", 1, lease_field},
         {"stats", 0, stats_field},   {"return", 1, return_field},
-        {"entry", 2, entry_field},
+        {"entry", 2, entry_field},   {"cluster", 0, cluster_field},
     };
     const char *what = word_at(s, 1);
     if (strcmp(what, "events") == 0) {

@@ -42,6 +42,8 @@ SKU: Fields = {
     "oversell_allowance": field(INT, "the largest allowance that any offer of the SKU has had"),
     "parts": field(list_of(record({"sku!": "Id", "quantity!": INT})),
                    "what one unit is made of; the figures are then what the scarcest part allows. Absent without parts"),
+    "withheld": field(INT, "the units that a restore has taken off sale for lost orders, which are not part of `received`; "
+                           "absent if there are none, and in older data formats"),
 }
 COUNT: Fields = {
     "counted!": field(UNITS, "the units on the shelf"),

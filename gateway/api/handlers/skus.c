@@ -101,6 +101,7 @@ void skus_put(struct exchange *x)
     json_read_over(&f, "sold");
     json_read_over(&f, "received");
     json_read_over(&f, "missing");
+    json_read_over(&f, "withheld");
     json_read_over(&f, "oversell_allowance");
     if (body_is_good(x, &f)) {
         upstream_submit(x, &c, was_put);

@@ -1,4 +1,4 @@
-/* Stock counts: reads the held-back units (held_back.h), dates the count (dated_count.h), and submits it.
+/* Stock counts: reads the held-back units (withheld.h), dates the count (dated_count.h), and submits it.
  *
  * `sold` dates a count exactly. Without it, an ETag dates it approximately (stock_count_etag.c). A count with neither is
  * submitted as it is. */
@@ -24,7 +24,7 @@ struct stock_count stock_count_read(struct json_fields *f, struct str sku)
     return count;
 }
 
-bool stock_count_needs_ledger(const struct stock_count *count)
+bool stock_count_needs_withheld(const struct stock_count *count)
 {
     return count->unshipped < 0 || (count->sold >= 0 && count->unshipped > count->sold);
 }
@@ -40,6 +40,19 @@ Holdfast__ListStockChanges stock_count_ledger_page(const struct stock_count *cou
     return list;
 }
 
+bool stock_count_take_withheld(struct stock_count *count, const Holdfast__Response *r)
+{
+    if (r->body_case == HOLDFAST__RESPONSE__BODY_SKUS) {
+        count->withheld = r->skus->items[0]->withheld;
+        return false;
+    }
+    if (held_back_add_page(&count->ledger, r)) {
+        return true;
+    }
+    count->withheld = held_back_units(&count->ledger);
+    return false;
+}
+
 struct command stock_count_undated(const struct stock_count *count)
 {
     struct command c = {.kind = COMMAND_STOCK_COUNT,
@@ -47,7 +60,7 @@ struct command stock_count_undated(const struct stock_count *count)
                                         .reason = count->reason,
                                         .counted = count->counted,
                                         .unshipped = count->unshipped}};
-    (void)held_back_deduct(&count->held, &c.stock_count.counted, &c.stock_count.unshipped);
+    (void)withheld_deduct(count->withheld, &c.stock_count.counted, &c.stock_count.unshipped);
     return c;
 }
 
@@ -57,7 +70,7 @@ static void explain_unshipped(const struct stock_count *count, int64_t sold,
     snprintf(detail, STOCK_COUNT_DETAIL_SIZE,
              "Only %" PRId64
              " units of this SKU are sold, and `unshipped` cannot exceed that number.",
-             sold + held_back_units(&count->held));
+             sold + count->withheld);
 }
 
 enum problem stock_count_prepare(const struct stock_count *count, struct command *c,
@@ -107,8 +120,8 @@ void stock_count_respond(struct exchange *x, const struct command *c, const stru
     json_put(&w, "counted", int, x->count.counted);
     json_put(&w, "change", int, r->amount);
     json_put(&w, "reason", text, c->stock_count.reason);
-    if (held_back_units(&x->count.held) > 0) {
-        json_put(&w, "held_back", int, held_back_units(&x->count.held));
+    if (x->count.withheld > 0) {
+        json_put(&w, "held_back", int, x->count.withheld);
     }
     response_location(x, "/v1/skus/{sku}/changes", x->params[0], (struct str){"", 0});
     body_send(x, &w, 201);
@@ -131,17 +144,16 @@ static void date_count(struct exchange *x)
 
 static void read_ledger(struct exchange *x, const char *cursor);
 
-static void take_ledger_page(struct exchange *x, const Holdfast__Response *r)
+static void take_withheld(struct exchange *x, const Holdfast__Response *r)
 {
     if (upstream_is_there(r)) {
-        if (held_back_add_page(&x->count.held, r)) {
+        if (stock_count_take_withheld(&x->count, r)) {
             read_ledger(x, r->next_cursor);
         } else {
             date_count(x);
         }
     } else if (r != NULL && (held_back_has_no_ledger(r->status) ||
-                             (r->archive_away && !stock_count_needs_ledger(&x->count)))) {
-        x->count.held = (struct held_back){0};
+                             (r->archive_away && !stock_count_needs_withheld(&x->count)))) {
         date_count(x);
     } else {
         (void)upstream_found(x, r);
@@ -152,13 +164,16 @@ static void read_ledger(struct exchange *x, const char *cursor)
 {
     Holdfast__ListStockChanges list = stock_count_ledger_page(&x->count, cursor);
     upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list,
-                  UPSTREAM_NEWEST | UPSTREAM_ALL, take_ledger_page);
+                  UPSTREAM_NEWEST | UPSTREAM_ALL, take_withheld);
 }
 
-/* Only a restored cluster can have units that are held back for lost orders. */
 static void take_leader_status(struct exchange *x, const Holdfast__Response *r)
 {
-    if (held_back_is_possible(r->node_status)) {
+    enum withheld_source source = withheld_source_of(r->node_status);
+    if (source == WITHHELD_IN_SKU) {
+        upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SKU, UPSTREAM_NEWEST | UPSTREAM_ALL,
+                     take_withheld);
+    } else if (source == WITHHELD_IN_LEDGER) {
         read_ledger(x, "");
     } else {
         date_count(x);

@@ -6,7 +6,8 @@
 #include "proto/command/reply.h"
 #include "proto/json/json_read.h"
 #include "proto/problem/problem.h"
-#include "proto/record/held_back.h"
+#include "proto/recovery/held_back.h"
+#include "proto/recovery/withheld.h"
 
 #define STOCK_COUNT_DETAIL_SIZE 192
 #define STOCK_RETRY_TOTALS_MAX  8 /* Further totals are not tried. */
@@ -19,18 +20,22 @@ struct stock_count {
     struct str reason;
     int64_t counted;
     int64_t unshipped, sold; /* -1: not given */
-    struct held_back held;
+    int64_t withheld;
+    struct held_back ledger; /* the pages that were read so far, for WITHHELD_IN_LEDGER */
 };
 
 /* Reads all fields but the SKU. */
 struct stock_count stock_count_read(struct json_fields *f, struct str sku);
 
-/* Whether held-back units can change the outcome, so that a restored cluster must read the ledger. */
-bool stock_count_needs_ledger(const struct stock_count *count);
+/* Whether held-back units can change the outcome, so that a restored cluster must read them. */
+bool stock_count_needs_withheld(const struct stock_count *count);
 
 /* The request for a page of the SKU's ledger. It borrows its texts. */
 Holdfast__ListStockChanges stock_count_ledger_page(const struct stock_count *count,
                                                    const char *cursor);
+
+/* Takes the withheld units from a response with the SKU or with a page of its ledger. Returns whether the next page is needed. */
+bool stock_count_take_withheld(struct stock_count *count, const Holdfast__Response *r);
 
 /* The command less the held-back units, without regard to `sold`. */
 struct command stock_count_undated(const struct stock_count *count);

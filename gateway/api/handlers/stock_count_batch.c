@@ -1,8 +1,8 @@
 /* POST /v1/stock/counts: many stock counts in one request, each with its own key and result.
  *
  * An invalid body gets 400 and changes nothing. Otherwise each count becomes the command that the single route would submit.
- * On a restored cluster, some counts first need their SKU's ledger. A count whose ledger cannot be read gets 503 in its
- * result, and does not affect the others. */
+ * On a restored cluster, some counts first need their SKU's withheld units. If those cannot be read, the count gets 503 in
+ * its result, and does not affect the others. */
 #include "gateway/api/handlers/handlers.h"
 
 #include <stdlib.h>
@@ -14,23 +14,24 @@
 #include "proto/record/new_id.h"
 
 #define COUNTS_BATCH_MAX 1000
-#define LEDGER_READS_MAX 32 /* at a time; the others wait */
+#define READS_MAX        32 /* at a time; the others wait */
 
 struct count_item {
     struct count_batch *batch;
     struct str key;
     struct stock_count count;
     uint64_t if_version; /* as in struct command */
-    bool lacks_ledger;
+    bool lacks_withheld;
     struct client_call call;
 };
 
 struct count_batch {
     struct exchange *exchange;
     size_t count;
-    size_t next;    /* the first item whose ledger was not requested yet */
+    size_t next;    /* the first item whose withheld units were not requested yet */
     size_t reading; /* calls in flight */
-    uint64_t ledger_deadline_ms;
+    uint64_t read_deadline_ms;
+    enum withheld_source source;
     struct count_item items[];
 };
 
@@ -57,12 +58,16 @@ static void add_command(struct command_batch *commands, const struct count_item 
     c.scope = item->batch->exchange->scope;
     c.key = item->key;
     c.if_version = item->if_version;
-    if (problem == PROBLEM_NONE && !item->lacks_ledger) {
+    if (problem == PROBLEM_NONE && !item->lacks_withheld) {
         command_batch_add(commands, &c);
         return;
     }
     c.stock_count.counted = 0; /* It may be out of range. */
-    if (item->lacks_ledger) {
+    if (item->lacks_withheld && item->batch->source == WITHHELD_IN_SKU) {
+        command_batch_add_refused(
+            commands, &c, PROBLEM_NO_LEADER,
+            "The SKU could not be read in time. Try again with the same key.");
+    } else if (item->lacks_withheld) {
         command_batch_add_refused(
             commands, &c, PROBLEM_ARCHIVE_AWAY,
             "After a restore, this count needs the stock history, which "
@@ -84,32 +89,37 @@ static void submit(struct count_batch *b)
     command_batch_submit(commands);
 }
 
-/* ---- the ledgers of a restored cluster ---- */
+/* ---- the withheld units of a restored cluster ---- */
 
-static void read_ledger_cb(struct client_call *call, enum client_outcome outcome,
-                           const Holdfast__Response *r);
+static void read_withheld_cb(struct client_call *call, enum client_outcome outcome,
+                             const Holdfast__Response *r);
 
-static void read_ledger(struct count_item *item, const char *cursor)
+static void read_withheld(struct count_item *item, const char *cursor)
 {
     struct count_batch *b = item->batch;
     struct gateway *g = b->exchange->gateway;
     Holdfast__ListStockChanges list = stock_count_ledger_page(&item->count, cursor);
-    Holdfast__Request request = upstream_request(HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list);
+    Holdfast__GetSku sku = HOLDFAST__GET_SKU__INIT;
+    sku.id = list.sku;
+    Holdfast__Request request =
+        b->source == WITHHELD_IN_SKU
+            ? upstream_request(HOLDFAST__REQUEST__BODY_GET_SKU, &sku)
+            : upstream_request(HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list);
     request.consistency = HOLDFAST__CONSISTENCY__CONSISTENCY_STRONG;
-    item->lacks_ledger = true;
-    if (uv_now(g->http.loop) < b->ledger_deadline_ms &&
-        client_call(g->client, &item->call, &request, CLIENT_TARGET_LEADER, b->ledger_deadline_ms,
-                    read_ledger_cb) == CLIENT_OK) {
+    item->lacks_withheld = true;
+    if (uv_now(g->http.loop) < b->read_deadline_ms &&
+        client_call(g->client, &item->call, &request, CLIENT_TARGET_LEADER, b->read_deadline_ms,
+                    read_withheld_cb) == CLIENT_OK) {
         b->reading++;
     }
 }
 
-static void read_ledgers_or_submit(struct count_batch *b)
+static void read_or_submit(struct count_batch *b)
 {
-    while (b->next < b->count && b->reading < LEDGER_READS_MAX) {
+    while (b->next < b->count && b->reading < READS_MAX) {
         struct count_item *item = &b->items[b->next++];
-        if (stock_count_needs_ledger(&item->count)) {
-            read_ledger(item, "");
+        if (stock_count_needs_withheld(&item->count)) {
+            read_withheld(item, "");
         }
     }
     if (b->reading > 0) {
@@ -119,8 +129,8 @@ static void read_ledgers_or_submit(struct count_batch *b)
     }
 }
 
-static void read_ledger_cb(struct client_call *call, enum client_outcome outcome,
-                           const Holdfast__Response *r)
+static void read_withheld_cb(struct client_call *call, enum client_outcome outcome,
+                             const Holdfast__Response *r)
 {
     struct count_item *item = container_of(call, struct count_item, call);
     struct count_batch *b = item->batch;
@@ -128,15 +138,17 @@ static void read_ledger_cb(struct client_call *call, enum client_outcome outcome
     exchange_enter(x, HELD_BY_CALL);
     b->reading--;
     if (outcome == CLIENT_OK) {
-        bool is_page =
-            upstream_is_there(r) && r->body_case == HOLDFAST__RESPONSE__BODY_STOCK_CHANGES;
-        if (is_page && held_back_add_page(&item->count.held, r)) {
-            read_ledger(item, r->next_cursor);
-        } else if (is_page || held_back_has_no_ledger(r->status)) {
-            item->lacks_ledger = false;
+        Holdfast__Response__BodyCase expected = b->source == WITHHELD_IN_SKU
+                                                    ? HOLDFAST__RESPONSE__BODY_SKUS
+                                                    : HOLDFAST__RESPONSE__BODY_STOCK_CHANGES;
+        bool is_found = upstream_is_there(r) && r->body_case == expected;
+        if (is_found && stock_count_take_withheld(&item->count, r)) {
+            read_withheld(item, r->next_cursor);
+        } else if (is_found || held_back_has_no_ledger(r->status)) {
+            item->lacks_withheld = false;
         }
     }
-    read_ledgers_or_submit(b);
+    read_or_submit(b);
     exchange_leave(x);
 }
 
@@ -145,10 +157,13 @@ static void check_restored(struct exchange *x, const Holdfast__Response *r)
     struct count_batch *b = x->count_batch;
     if (!upstream_found(x, r)) {
         free(b);
-    } else if (held_back_is_possible(r->node_status)) {
+        return;
+    }
+    b->source = withheld_source_of(r->node_status);
+    if (b->source != WITHHELD_NONE) {
         /* The other half of the time is left for the commands. */
-        b->ledger_deadline_ms = (uv_now(x->gateway->http.loop) + x->deadline_ms) / 2;
-        read_ledgers_or_submit(b);
+        b->read_deadline_ms = (uv_now(x->gateway->http.loop) + x->deadline_ms) / 2;
+        read_or_submit(b);
     } else {
         submit(b);
     }
@@ -207,7 +222,7 @@ void stock_counts_post(struct exchange *x)
         struct json_fields element = json_read_element(&f, "counts", counts, i);
         b->items[i].batch = b;
         read_item(&element, skus, &b->items[i]);
-        needs_ledger = needs_ledger || stock_count_needs_ledger(&b->items[i].count);
+        needs_ledger = needs_ledger || stock_count_needs_withheld(&b->items[i].count);
     }
     json_decref(skus);
     if (body_is_refused(x)) {

@@ -29,10 +29,7 @@ static void finished_cb(void *ctx, const struct draw_list_view *list)
     }
     const struct command stored = {
         .kind = COMMAND_DRAW_STORED, .scope = STR_LITERAL("sys"), .draw_stored.sale = list->sale};
-    uint8_t encoded[COMMAND_SIZE_MAX];
-    size_t size = command_encode(&stored, encoded, sizeof encoded);
-    CHECK(size > 0);
-    (void)submit_queue_add_own(c->group->queue, encoded, size);
+    (void)group_propose_own(c->group, &stored);
 }
 
 struct draw_copy *draw_copy_create(struct group *g)

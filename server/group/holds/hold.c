@@ -1,28 +1,26 @@
 /* See hold.h. */
 #include "server/group/holds/hold.h"
 
-#include "base/check.h"
 #include "engine/state/status.h"
-#include "proto/record/held_back.h"
+#include "engine/views.h"
+#include "proto/format_rules.h"
+#include "server/group/holds/hold_older.h"
 
-#define FILLED_IDLE_BATCH_MS 20000 /* a filled batch takes 45 kB of the log and the backup */
-
-/* A lost exchange is repeated with the units that were held back for it. During the hold, no buyer can take them first. */
-static bool is_from_list_of_losses(const struct command *c)
+static bool is_older(const struct group *g)
 {
-    return str_equal(c->scope, STR_LITERAL("k:ctl")) && held_back_has_prefix(c->key);
+    return !format_has_rule(group_format(g), RULE_RECOVERY_STATE_IS_EXPLICIT);
+}
+
+static bool propose_reason(struct group *g, enum hold_reason reason)
+{
+    const struct command c = {
+        .kind = COMMAND_HOLD_SET, .scope = STR_LITERAL("sys"), .hold_set.reason = (uint8_t)reason};
+    return group_propose_own(g, &c);
 }
 
 bool hold_is_on(const struct group *g)
 {
-    return g->has_history_hold || engine_is_on_hold(g->engine);
-}
-
-void hold_begin(struct group *g)
-{
-    g->hold_released_term = 0;
-    submit_queue_fail(g->queue);
-    hold_update_queue(g);
+    return g->has_history_hold || engine_hold(g->engine) != HOLD_REASON_NONE;
 }
 
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
@@ -30,16 +28,12 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
     if (!hold_is_on(g)) {
         return true;
     }
+    /* A lost exchange takes the units that were withheld for it. During the hold, no buyer can take them first. */
     bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||
-                    (c->kind == COMMAND_ORDER_EXCHANGE && !is_from_list_of_losses(c)) ||
+                    (c->kind == COMMAND_ORDER_EXCHANGE && !c->is_repeated) ||
                     c->kind == COMMAND_LINE_ENTER;
-    /* A new lease takes a token, and the last token is part of the mark of the hold. */
+    /* A lease could not expire. In older formats, its token would also end the hold. */
     return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
-}
-
-bool hold_is_released(const struct group *g)
-{
-    return g->hold_released_term != 0 && g->hold_released_term == g->term;
 }
 
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)
@@ -51,29 +45,48 @@ int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)
     if (!hold_is_released(g)) {
         return held_ms;
     }
+    /* The hold may be over when this batch is applied. */
     return now_ms > held_ms ? now_ms : held_ms + 1;
-}
-
-void hold_update_queue(struct group *g)
-{
-    uint8_t filler[SUBMIT_FILLER_SIZE_MAX];
-    size_t size = 0;
-    if (hold_is_on(g) && engine_has_waiting_entries(g->engine)) {
-        /* Waiting lines exist since format 2, so asking for that format changes nothing. */
-        const struct command c = {.kind = COMMAND_FORMAT_RAISE, .format_raise = {.format = 2}};
-        size = command_encode(&c, filler, sizeof filler);
-        CHECK(size > 0);
-    }
-    submit_queue_set_filler(g->queue, filler, size);
 }
 
 bool hold_wants_idle_batch(const struct group *g, uint64_t idle_ms)
 {
-    return idle_ms >= NODE_IDLE_BATCH_MS &&
-           (idle_ms >= FILLED_IDLE_BATCH_MS || !engine_has_waiting_entries(g->engine));
+    return idle_ms >= (is_older(g) ? hold_older_idle_ms(g) : NODE_IDLE_BATCH_MS);
 }
 
-void hold_release(struct group *g)
+void hold_update_queue(struct group *g)
 {
-    g->hold_released_term = g->term;
+    hold_older_stop_turns(g, is_older(g) && hold_is_on(g));
+}
+
+void hold_begin(struct group *g)
+{
+    g->hold_released_term = 0;
+    submit_queue_fail(g->queue);
+    hold_update_queue(g);
+}
+
+bool hold_store_rollback(struct group *g)
+{
+    return is_older(g) ? hold_older_store_rollback(g) : propose_reason(g, HOLD_REASON_ROLLBACK);
+}
+
+bool hold_has_stored_rollback(const struct group *g)
+{
+    return is_older(g) ? hold_older_has_stored_rollback(g)
+                       : engine_hold(g->engine) == HOLD_REASON_ROLLBACK;
+}
+
+bool hold_end(struct group *g)
+{
+    bool is_queued = is_older(g) ? hold_older_end(g) : propose_reason(g, HOLD_REASON_NONE);
+    if (is_queued) {
+        g->hold_released_term = g->term;
+    }
+    return is_queued;
+}
+
+bool hold_is_released(const struct group *g)
+{
+    return g->hold_released_term != 0 && g->hold_released_term == g->term;
 }

@@ -1,17 +1,15 @@
-/* hold: a restored cluster sells nothing until its losses are settled, nor does one that was rolled back
- * (two_histories.h).
- * docs/internals/design/backups.md
+/* hold: the leader's part of the hold that engine/recovery/hold.h describes.
+ * docs/internals/design/backups.md#the-hold
  *
- * What it owns: what the leader of a cluster that is on hold may put into the log. What it refuses:
- * to change any rule of the state machine, so that the hold works in every data format.
+ * The cluster is on hold if the state says so (engine_hold), or if this leader has found another history in PostgreSQL
+ * (two_histories.h). In the second case the leader acts before the state has the hold. While the hold is on:
  *
- *     commands   only those of staff, and none that reserves a unit; no exchange, unless it repeats a lost one
- *     time       every batch carries the time at which the hold began, so nothing expires and no sale opens
- *     turns      batches are filled up, which leaves no order ids for a waiting line
+ *     commands   only those of staff are accepted, and none that reserves a unit, except an exchange that repeats a lost one
+ *     time       batches carry the time at which the hold began
  *
- * The first batch with a later time ends the hold. A leader proposes it after hold_release.
+ * An operator ends the hold with `cluster resume`, which calls hold_end. Older data formats: hold_older.h.
  *
- * Failure modes: leadership is lost before that batch is committed: the next leader keeps the hold. */
+ * Failure modes: leadership is lost before the end is committed: the next leader keeps the hold. */
 #ifndef SERVER_GROUP_HOLD_H
 #define SERVER_GROUP_HOLD_H
 
@@ -20,24 +18,28 @@
 
 bool hold_is_on(const struct group *g);
 
-/* Call it when a hold begins during a leadership. The senders of queued commands are told to send them again. */
-void hold_begin(struct group *g);
-
 /* Whether the leader may queue this command. by_staff: see author_is_staff. */
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff);
 
 /* Returns the time for the next batch. now_ms is the time of the cluster's clock. */
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms);
 
-/* Tells the queue whether batches must be filled up. Call it when this node begins to lead, and when the hold has ended.
- * No entry can join a waiting line in between. */
-void hold_update_queue(struct group *g);
-
 /* Whether a leader whose last batch is idle_ms old should propose an empty one. */
 bool hold_wants_idle_batch(const struct group *g, uint64_t idle_ms);
 
-/* Lets the next batch of this leader's term end the hold. */
-void hold_release(struct group *g);
+/* Call it when this node begins to lead, and when the hold has ended. */
+void hold_update_queue(struct group *g);
+
+/* Call it when a hold begins during a leadership. The senders of queued commands are told to send them again. */
+void hold_begin(struct group *g);
+
+/* Queues the command that stores the hold after a rollback, for later leaders. Returns false if the queue is full. */
+bool hold_store_rollback(struct group *g);
+bool hold_has_stored_rollback(const struct group *g);
+
+/* Queues the command that ends the hold. Returns false if the queue is full. */
+bool hold_end(struct group *g);
+/* Whether this leader has called hold_end since the hold began. */
 bool hold_is_released(const struct group *g);
 
 #endif

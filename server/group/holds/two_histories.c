@@ -1,18 +1,13 @@
-/* See two_histories.h.
- *
- * The mark of the hold is a lease of the shortest duration. Every data format can store it, and it lasts exactly as long as
- * cluster time stands still. */
+/* See two_histories.h. */
 #include "server/group/holds/two_histories.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/advice.h"
-#include "base/bytes.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "engine/state/status.h"
+#include "engine/views.h"
 #include "server/group/holds/hold.h"
 #include "storage/postgres/reader/archive.h"
 #include "storage/postgres/writer/stray_writer.h"
@@ -27,7 +22,7 @@ struct two_histories {
     enum persist_history history; /* as of the last tick */
     uint64_t sold_ms;             /* when a leader last advanced the cluster's time, or 0 */
     uint64_t wait_until_ms;       /* for the first comparison */
-    uint64_t marked_ms;           /* when the mark was last proposed */
+    uint64_t stored_ms;           /* when the hold was last proposed */
 
     struct replica_read confirmation;
     uint64_t confirming_term; /* of the confirmation under way, or 0 */
@@ -41,52 +36,27 @@ struct two_histories {
     struct log_repeat trouble;
 };
 
-/* ---- the mark ---- */
+/* ---- storing the hold ---- */
 
-/* No shop can have chosen this name. A restore changes the cluster's ID, and thus leaves the mark behind. */
-static struct str name_mark(const struct engine *e, char name[static ID_SIZE_MAX])
+static bool is_restored(const struct group *g)
 {
-    snprintf(name, ID_SIZE_MAX, "holdfast-hold-%016" PRIx64,
-             engine_founding_id(e) ^ load_u64(engine_cluster_id(e)) ^
-                 load_u64(engine_cluster_id(e) + 8));
-    return str_from(name);
+    return engine_hold(g->engine) == HOLD_REASON_RESTORE;
 }
 
-static bool has_mark(const struct engine *e)
+static void store_hold(struct two_histories *h)
 {
-    char name[ID_SIZE_MAX];
-    struct lease_view lease;
-    return engine_get_lease(e, name_mark(e, name), &lease);
-}
-
-/* A lease would destroy the mark of a restore's hold, which keeps the cluster from selling anyway. */
-static void propose_mark(struct two_histories *h)
-{
-    struct group *g = h->group;
-    if (engine_is_on_hold(g->engine)) {
-        return;
-    }
-    char name[ID_SIZE_MAX];
-    uint8_t encoded[COMMAND_SIZE_MAX];
-    const struct command acquire = {.kind = COMMAND_LEASE_ACQUIRE,
-                                    .scope = STR_LITERAL("sys"),
-                                    .lease = {.name = name_mark(g->engine, name),
-                                              .owner = STR_LITERAL("two-histories"),
-                                              .ttl_ms = 1}};
-    size_t size = command_encode(&acquire, encoded, sizeof encoded);
-    CHECK(size > 0);
-    if (submit_queue_add_own(g->queue, encoded, size)) {
-        h->marked_ms = uv_now(g->loop);
+    if (hold_store_rollback(h->group)) {
+        h->stored_ms = uv_now(h->group->loop);
     }
 }
 
 /* A node of the other history can have entries with the same indexes and term as ours. Raft then sends it only the later ones.
- * Without a mark among those, it would sell as a leader, because PostgreSQL has its history. */
-static void repeat_mark(struct two_histories *h, uint64_t now_ms)
+ * Without the hold among those, it would sell as a leader, because PostgreSQL has its history. */
+static void store_hold_again(struct two_histories *h, uint64_t now_ms)
 {
     if (h->state == HELD && !hold_is_released(h->group) &&
-        hold_wants_idle_batch(h->group, now_ms - h->marked_ms)) {
-        propose_mark(h);
+        hold_wants_idle_batch(h->group, now_ms - h->stored_ms)) {
+        store_hold(h);
     }
 }
 
@@ -123,7 +93,7 @@ static void begin_hold(struct two_histories *h)
     struct group *g = h->group;
     enter(h, HELD);
     hold_begin(g);
-    propose_mark(h);
+    store_hold(h);
     log_error("the cluster is on hold: " ADVICE_TWO_HISTORIES);
 }
 
@@ -135,7 +105,7 @@ void two_histories_lead(struct two_histories *h)
     bool waits = !was_selling && engine_initialized(g->engine);
     h->wait_until_ms = waits ? now_ms + TWO_HISTORIES_WAIT_MS : 0;
     update_history(h);
-    if (has_mark(g->engine)) {
+    if (hold_has_stored_rollback(g)) {
         begin_hold(h);
     } else {
         enter(h, SELLING);
@@ -204,19 +174,18 @@ void two_histories_tick(struct two_histories *h, uint64_t now_ms)
         return;
     }
     update_history(h);
-    /* A restore's hold that is about to end cannot take the place of the mark. */
-    bool is_restored = engine_is_on_hold(g->engine);
-    bool is_resuming = is_restored && hold_is_released(g);
-    bool is_unmarked = h->state == OVERRULED || (h->state == HELD && is_restored);
+    /* A restore's hold that is about to end cannot take the place of this one. */
+    bool is_resuming = is_restored(g) && hold_is_released(g);
+    bool is_unstored = h->state == OVERRULED || (h->state == HELD && is_restored(g));
     if (h->state == SELLING && h->history == PERSIST_HISTORY_OTHER && !is_resuming) {
         enter(h, CONFIRMING);
-    } else if (is_unmarked && h->history == PERSIST_HISTORY_SAME) {
+    } else if (is_unstored && h->history == PERSIST_HISTORY_SAME) {
         enter(h, SELLING);
     }
     if (h->state == CONFIRMING) {
         confirm_leadership(h);
     } else if (h->state != SELLING) {
-        repeat_mark(h, uv_now(g->loop));
+        store_hold_again(h, uv_now(g->loop));
         record_strays(h, now_ms);
     }
 }
@@ -231,7 +200,7 @@ bool two_histories_is_undecided(const struct two_histories *h)
     if (h->history == PERSIST_HISTORY_PENDING) {
         return uv_now(h->group->loop) < h->wait_until_ms;
     }
-    return h->history == PERSIST_HISTORY_OTHER && !engine_is_on_hold(h->group->engine);
+    return h->history == PERSIST_HISTORY_OTHER && !is_restored(h->group);
 }
 
 void two_histories_put_status(const struct two_histories *h, Holdfast__NodeStatusResult *status)

@@ -6,11 +6,10 @@
  *     SELLING --another history--> CONFIRMING --a majority still follows--> HELD --an operator--> OVERRULED
  *
  * A deposed leader also sees a database that is ahead of it, but never gets that majority. A new leader begins in HELD if an
- * earlier one has left its mark in the state. In HELD and OVERRULED, the leader records the events that PostgreSQL lacks as
+ * earlier one has stored the hold (hold.h). In HELD and OVERRULED, the leader records the events that PostgreSQL lacks as
  * strays (stray_writer.h), and reads no orders from there.
  *
- * Failure modes: PostgreSQL does not answer: the cluster sells until it does. The table of leases is full: the hold has no
- * mark, and the next leader must find the other history itself. */
+ * Failure modes: PostgreSQL does not answer: the cluster sells until it does. */
 #ifndef SERVER_GROUP_TWO_HISTORIES_H
 #define SERVER_GROUP_TWO_HISTORIES_H
 

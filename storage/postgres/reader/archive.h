@@ -48,11 +48,12 @@ enum archive_outcome {
 /* Lists that are not of orders, and the messages that their entries are (proto/node/node.proto). */
 enum archive_history_kind {
     HISTORY_NONE,
-    HISTORY_STOCK, /* the ledger of a SKU: StockChange, newest first */
-    HISTORY_SALE,  /* SaleChange, newest first */
-    HISTORY_MONEY, /* what was paid for an order, and what went back: Money, newest first */
-    HISTORY_SINKS, /* how far webhooks and other receivers of events are: Sink, by name */
-    HISTORY_AUDIT, /* who did what: AuditEntry, newest first; on the first server */
+    HISTORY_STOCK,     /* the ledger of a SKU: StockChange, newest first */
+    HISTORY_HELD_BACK, /* the ledger entries of a whole shard that held_back.h reads: likewise */
+    HISTORY_SALE,      /* SaleChange, newest first */
+    HISTORY_MONEY,     /* what was paid for an order, and what went back: Money, newest first */
+    HISTORY_SINKS,     /* how far webhooks and other receivers of events are: Sink, by name */
+    HISTORY_AUDIT,     /* who did what: AuditEntry, newest first; on the first server */
     HISTORY_DRAW, /* the page of a sealed list with the last entry before `before`: DrawPage; likewise */
 };
 

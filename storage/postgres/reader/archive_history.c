@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "proto/node.pb-c.h"
-#include "proto/record/held_back.h"
+#include "proto/recovery/held_back.h"
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/reader/archive_sql.h"
 
@@ -36,6 +36,11 @@ static const struct list {
                        " AND ($held = 0 OR " HELD_BACK_SQL ")"
                        " ORDER BY sequence DESC LIMIT $limit",
                        "sequence DESC", "1"},
+    [HISTORY_HELD_BACK] = {&holdfast__stock_change__descriptor,
+                           "SELECT sequence, sku, kind, change, reason FROM holdfast.stock_changes"
+                           " WHERE shard = $shard AND sequence < $before AND log_index >= $restored"
+                           " AND (" HELD_BACK_SQL ") ORDER BY sequence DESC LIMIT $limit",
+                           "sequence DESC", "1"},
     [HISTORY_SALE] = {&holdfast__sale_change__descriptor,
                       "SELECT sequence, version, log_index, sku, changed_by AS by, fields,"
                       " (extract(epoch FROM changed_at) * 1000)::bigint AS time_ms"
@@ -101,6 +106,7 @@ void archive_write_history_sql(const struct archive_history *h, struct text *sql
         {"before", h->before != 0 ? h->before : (uint64_t)INT64_MAX},
         {"limit", h->limit},
         {"held", h->held_back},
+        {"restored", HELD_BACK_INDEX_MIN},
         {"by", .text = str_from(h->audit.by)},
         {"action", .text = str_from(h->audit.action)},
         {"about", .text = str_from(h->audit.about)},

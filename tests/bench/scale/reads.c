@@ -60,7 +60,9 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(format, engine_format(e)) \
     VALUE(shards, engine_shards(e)) \
     VALUE(has_database, engine_has_database(e)) \
-    VALUE(is_on_hold, engine_is_on_hold(e)) \
+    VALUE(hold, engine_hold(e)) \
+    VALUE(knows_withheld, engine_knows_withheld(e)) \
+    VALUE(awaits_withheld, engine_awaits_withheld(e)) \
     VALUE(has_waiting_entries, engine_has_waiting_entries(e)) \
     VALUE(founding_id, engine_founding_id(e)) \
     VALUE(next_due_ms, engine_next_due_ms(e)) \

@@ -539,7 +539,9 @@ void model_begin_batch(struct model *m, uint64_t index, int64_t time_ms)
         m->lost_before = index;
     }
     m->index = index;
-    m->time = time_ms > m->time ? time_ms : m->time;
+    m->began_on_hold = m->is_on_hold;
+    m->reached[PATH_TIME_STOOD_STILL] += m->is_on_hold && time_ms > m->time;
+    m->time = time_ms > m->time && !m->is_on_hold ? time_ms : m->time;
     model_trim(m);
     for (uint32_t i = 0; i < m->limits.expiries_per_batch_max && end_one(m); i++) {
     }

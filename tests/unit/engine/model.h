@@ -46,6 +46,7 @@ struct model_sku {
     uint32_t allowance;
     int64_t available, reserved; /* when it was looked at last: model_watch_stock */
     int64_t missing, low_units;
+    int64_t withheld;
     int level;      /* that was reported last: 0 plenty, 1 low, 2 sold out */
     int turn;       /* to be reported: 1 worse, -1 better, 0 nothing */
     int64_t report; /* when */
@@ -339,6 +340,8 @@ struct model {
     int revoked_count;
     struct sale_page pages[MODEL_SALES_MAX + 1]; /* of all sales, then of each */
     bool no_database;
+    bool is_on_hold, began_on_hold; /* now; when this batch began */
+    bool awaits_withheld;
     uint64_t forgotten; /* orders that left since */
     uint64_t pruned_before;
     uint64_t additions;               /* of stock, since format 7 */

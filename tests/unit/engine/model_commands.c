@@ -93,6 +93,9 @@ static enum result raise_format(struct model *m, uint32_t format)
     if (m->format < 8 && format >= 8) {
         model_request_retention_pass(m);
     }
+    if (m->format < 9 && format >= 9) {
+        m->awaits_withheld = m->index >= (1ull << 32) && !m->no_database;
+    }
     m->format = m->format < format ? format : m->format;
     if (to_3) {
         model_parts_tell(m);
@@ -212,6 +215,11 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
         return model_sale_draw(m, c, r);
     case COMMAND_DRAW_STORED:
         return model_draw_stored(m, c, r);
+    case COMMAND_HOLD_SET:
+        m->is_on_hold = c->hold_set.reason != HOLD_REASON_NONE;
+        return RESULT_OK;
+    case COMMAND_WITHHELD_IMPORT:
+        return model_withheld_import(m, c, r);
     case COMMAND_NOTE:
         return RESULT_OK;
     case COMMAND_ORDER_EXCHANGE:
@@ -386,7 +394,10 @@ static uint32_t body_of(const struct command *c, bool united, const uint8_t *enc
     struct command copy = *c;
     bool changed = united && unite_lines(&copy);
     copy.author.from.len = 0;
-    if (forget_author(&copy) || changed || author_is_known(&c->author)) {
+    copy.is_repeated = false;
+    copy.withheld_change = 0;
+    if (forget_author(&copy) || changed || author_is_known(&c->author) ||
+        command_has_recovery_fields(c)) {
         size = command_encode(&copy, unsigned_one, sizeof unsigned_one);
         encoded = unsigned_one;
     }

@@ -103,6 +103,7 @@ enum result model_enter(struct model *m, const struct model_order *o, const uint
                         struct reply *r);
 enum result model_line_leave(struct model *m, const struct command *c, struct reply *r);
 enum result model_sale_draw(struct model *m, const struct command *c, struct reply *r);
+enum result model_withheld_import(struct model *m, const struct command *c, struct reply *r);
 enum result model_draw_stored(struct model *m, const struct command *c, struct reply *r);
 enum result model_page_set(struct model *m, const struct command *c, struct reply *r);
 /* Another definition would take the draw away from those who take part. */

@@ -551,6 +551,9 @@ void model_end_batch(struct model *m, uint32_t commands)
     if (sale >= 0 && m->sales[sale].now.draws_ms <= m->time) {
         (m->sales[sale].stage == DRAW_RANKING ? rank : seal)(m, sale);
     }
+    if (m->began_on_hold || m->is_on_hold) {
+        return;
+    }
     CHECK(commands <= BATCH_COMMANDS_MAX - TURNS_MAX);
     m->position = BATCH_COMMANDS_MAX - TURNS_MAX;
     for (int sku; (sku = first_sku(m)) >= 0 && m->skus[sku].turns <= m->time;) {

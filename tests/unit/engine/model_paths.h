@@ -3,6 +3,8 @@
 #define TESTS_UNIT_ENGINE_MODEL_PATHS_H
 
 #define MODEL_PATHS(X)                                                                             \
+    X(TIME_STOOD_STILL, "hold: time stood still")                                                  \
+    X(WITHHELD_RELEASED, "withheld: released")                                                     \
     X(EXTRAS_PLACED, "extras: placed")                                                             \
     X(EXTRAS_CHANGED, "extras: changed")                                                           \
     X(EXTRAS_PAID, "extras: with a payment")                                                       \

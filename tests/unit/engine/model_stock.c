@@ -84,6 +84,12 @@ static enum result change_stock(struct model *m, const struct command *c, int sk
     if (delta > 0) {
         model_note_addition(m, sku);
     }
+    if (!m->awaits_withheld) {
+        int64_t withheld = m->skus[sku].withheld + c->withheld_change;
+        m->reached[PATH_WITHHELD_RELEASED] += c->withheld_change < 0 && m->skus[sku].withheld > 0;
+        m->skus[sku].withheld = withheld < 0 ? 0 : withheld;
+        m->skus[sku].withheld = withheld > STOCK_MAX ? STOCK_MAX : m->skus[sku].withheld;
+    }
     m->skus[sku].received += delta;
     model_watch_stock(m);
     model_add_entry(m, c, sku, kind, delta, by, reason);
@@ -129,6 +135,20 @@ enum result model_stock_count(struct model *m, const struct command *c, struct r
         change_stock(m, c, sku, STOCK_COUNT, delta, c->stock_count.by, c->stock_count.reason, r);
     r->amount = result == RESULT_OK ? delta : r->amount;
     return result;
+}
+
+enum result model_withheld_import(struct model *m, const struct command *c, struct reply *r)
+{
+    if (!m->awaits_withheld || c->withheld_import.sku.len == 0) {
+        m->awaits_withheld = false;
+        return RESULT_OK;
+    }
+    int sku = model_find_sku(m, c->withheld_import.sku);
+    if (sku < 0 || m->skus[sku].has_parts) {
+        return model_not_found(r, SUBJECT_SKU);
+    }
+    m->skus[sku].withheld = c->withheld_import.units;
+    return RESULT_OK;
 }
 
 enum result model_stock_write_off(struct model *m, const struct command *c, struct reply *r)

@@ -109,6 +109,13 @@ struct command command_sample(enum command_kind kind)
         c.sale_draw.value = id_sample('v', DRAW_TEXT_SIZE_MAX);
         c.sale_draw.by = STR_LITERAL("anna");
         break;
+    case COMMAND_HOLD_SET:
+        c.hold_set.reason = HOLD_REASON_ROLLBACK;
+        break;
+    case COMMAND_WITHHELD_IMPORT:
+        c.withheld_import.sku = STR_LITERAL("A");
+        c.withheld_import.units = STOCK_MAX;
+        break;
     case COMMAND_DRAW_STORED:
         c.draw_stored.sale = STR_LITERAL("sale");
         break;

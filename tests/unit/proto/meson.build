@@ -29,7 +29,7 @@ test('proto-command-format', executable('test_command_format', 'test_command_for
     link_with: command_samples, dependencies: [proto, cmocka],
     link_args: '-Wl,--wrap=command_kind_format,--wrap=command_sale_format,--wrap=sale_page_format,'
       + '--wrap=order_texts_format,--wrap=order_texts_given_format'), suite: 'unit')
-foreach name : ['batch', 'command', 'command_lists']
+foreach name : ['batch', 'command', 'command_lists', 'restore_key']
   test('proto-' + name.replace('_', '-'), executable('test_' + name, 'test_' + name + '.c', include_directories: root_inc,
       link_with: command_samples, dependencies: [proto, cmocka]), suite: 'unit', timeout: 120)
 endforeach

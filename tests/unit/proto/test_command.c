@@ -362,7 +362,7 @@ static void test_newer_fields(void **state)
     c = command_sample(COMMAND_DENY_REMOVE);
     c.author.from = STR_LITERAL("::1");
     size = command_encode(&c, data, sizeof data);
-    data[1 + 1 + 1 + 4] = 4; /* behind kind, nobody, nobody and the address */
+    data[1 + 1 + 1 + 4] = 0x80; /* behind kind, nobody, nobody and the address */
     judge_newer(data, size, COMMAND_DENY_REMOVE);
 
     c = command_sample(COMMAND_ORDER_PLACE);
@@ -514,6 +514,11 @@ static void test_out_of_range(void **state)
     REFUSED(COMMAND_LINE_ENTER, c.line.wish.quantity = 0);
     REFUSED(COMMAND_LINE_ENTER, c.line.user = STR_LITERAL(""));
     REFUSED(COMMAND_LINE_LEAVE, c.line.wish.sku = STR_LITERAL("A"));
+    REFUSED(COMMAND_HOLD_SET, c.hold_set.reason = HOLD_REASON_RESTORE);
+    REFUSED(COMMAND_WITHHELD_IMPORT, c.withheld_import.units = -1);
+    REFUSED(COMMAND_WITHHELD_IMPORT, c.withheld_import.sku = STR_LITERAL(""));
+    REFUSED(COMMAND_STOCK_ADJUST, c.withheld_change = STOCK_MAX + 1);
+    REFUSED(COMMAND_STOCK_WRITE_OFF, c.withheld_change = 1);
     REFUSED(COMMAND_DRAW_STORED, c.draw_stored.sale = STR_LITERAL(""));
     REFUSED(COMMAND_SALE_DRAW, c.sale_draw.value = STR_LITERAL(""));
     REFUSED(COMMAND_SALE_DRAW, c.sale_draw.value = id_sample('v', DRAW_TEXT_SIZE_MAX + 1));
@@ -617,7 +622,8 @@ static void test_every_command_has_its_format(void **state)
                                              : kind <= COMMAND_ORDER_DESCRIBE   ? 3
                                              : kind <= COMMAND_PAGE_SET         ? 4
                                              : kind <= COMMAND_PAYMENT_PROGRESS ? 5
-                                                                                : 7);
+                                             : kind <= COMMAND_DRAW_STORED      ? 7
+                                                                                : 9);
     }
     struct command c = command_sample(COMMAND_ORDER_PLACE);
     c.order_place.user = STR_LITERAL("o'neil@m\xC3\xBCller.example");

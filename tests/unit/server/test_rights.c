@@ -89,6 +89,8 @@ static const struct row commands[] = {
     {"nag......s", COMMAND_PAYMENT_PROGRESS},
     {"na........", COMMAND_USER_RECALL},
     {"na........", COMMAND_DRAW_STORED},
+    {"na........", COMMAND_HOLD_SET},
+    {"na........", COMMAND_WITHHELD_IMPORT},
 };
 
 static const struct row requests[] = {

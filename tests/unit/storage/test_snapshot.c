@@ -324,9 +324,9 @@ static void test_rebase(void **state)
     struct lease_view lease;
     char text[256];
     assert_int_equal(snapshot_load(path, &h, NULL, &a, error), 0);
-    assert_false(engine_is_on_hold(a));
+    assert_int_equal(engine_hold(a), HOLD_REASON_NONE);
     engine_rebase(a, other, 1000, 1, keep, &root);
-    assert_true(engine_is_on_hold(a));
+    assert_int_equal(engine_hold(a), HOLD_REASON_RESTORE);
     assert_memory_equal(engine_cluster_id(a), other, 16);
     assert_true(engine_digest(a) != h.digest);
     assert_int_equal(engine_check(a, text, sizeof text), 0);
@@ -338,7 +338,7 @@ static void test_rebase(void **state)
     b = to.engine;
     assert_int_equal(engine_load_finish(b, h.index, engine_digest(a)), 0);
     assert_memory_equal(engine_cluster_id(b), other, 16);
-    assert_true(engine_is_on_hold(b));
+    assert_int_equal(engine_hold(b), HOLD_REASON_RESTORE);
     /* The next token is one that the old cluster did not give. */
     static uint8_t buffer[BATCH_SIZE_MAX];
     struct batch_builder batch;
@@ -355,7 +355,7 @@ static void test_rebase(void **state)
     assert_true(engine_get_lease(b, STR_LITERAL("another"), &lease));
     assert_true(lease.token >= 1 + 1000 + 1);
     assert_true(lease.token < 1ull << 53); /* JSON numbers stay exact */
-    assert_false(engine_is_on_hold(b));
+    assert_int_equal(engine_hold(b), HOLD_REASON_NONE);
     engine_destroy(a);
     engine_destroy(b);
 }

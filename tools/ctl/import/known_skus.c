@@ -59,6 +59,7 @@ enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_ind
                                      .sold = s->sold,
                                      .received = s->received,
                                      .missing = s->missing,
+                                     .withheld = s->withheld,
                                      .version = s->version,
                                      .index = pages.page->index};
             copy_parts(to, s);

@@ -15,7 +15,7 @@ struct known_sku {
     char *id, *title;
     struct known_part *parts; /* NULL: it has stock of its own */
     size_t parts_count;
-    int64_t available, reserved, sold, received, missing;
+    int64_t available, reserved, sold, received, missing, withheld;
     uint64_t version;
     uint64_t index; /* of the log, that these figures reflect */
 };

@@ -2,6 +2,7 @@
 #ifndef TOOLS_CTL_SKU_IMPORT_H
 #define TOOLS_CTL_SKU_IMPORT_H
 
+#include "proto/recovery/withheld.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/import/known_skus.h"
 #include "tools/ctl/import/stock_file.h"
@@ -53,8 +54,8 @@ struct import {
     int64_t maybe_until_ms;   /* the time until which these were paid; 0: there are none */
     size_t overlapping;       /* rows whose committed units may be unshipped ones of this cluster */
     size_t unclear;           /* rows that need to know it */
-    bool may_hold_back;       /* the cluster was restored */
-    int64_t *held_back;       /* see import_held_back */
+    enum withheld_source withheld_source;
+    int64_t *held_back; /* see import_held_back */
     uint32_t attempt, in_flight;
     bool ledger_away; /* it could not be read: it is not asked again */
     bool replayed, refused, stop;

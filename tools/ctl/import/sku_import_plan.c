@@ -8,7 +8,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/record/held_back.h"
 #include "proto/record/new_id.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/import/sku_import.h"
@@ -373,7 +372,7 @@ static enum ctl_exit read_status(struct import *m)
     if (rv == CTL_OK) {
         const Holdfast__NodeStatusResult *status = response->node_status;
         m->format = status->format;
-        m->may_hold_back = held_back_is_possible(status);
+        m->withheld_source = withheld_source_of(status);
         for (size_t i = 0; i < status->n_limits; i++) {
             if (strcmp(status->limits[i]->name, "skus_max") == 0) {
                 m->skus_max = status->limits[i]->max;

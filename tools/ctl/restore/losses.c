@@ -2,15 +2,14 @@
 #include "tools/ctl/restore/losses.h"
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "proto/command/reply.h"
-#include "proto/record/held_back.h"
 #include "proto/record/order_id.h"
+#include "proto/recovery/restore_key.h"
 
 void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, bool dry)
 {
@@ -248,11 +247,7 @@ void losses_set_order(json_t *row, const json_t *last, const json_t *paid)
 const char *losses_key(const struct losses *l, const char *step, const char *id)
 {
     static char key[KEY_SIZE_MAX + 1];
-    uint8_t hash[crypto_generichash_BYTES_MIN];
-    char hex[17];
-    crypto_generichash(hash, sizeof hash, (const uint8_t *)id, strlen(id), NULL, 0);
-    sodium_bin2hex(hex, sizeof hex, hash, 8);
-    snprintf(key, sizeof key, HELD_BACK_KEY_PREFIX "%" PRId64 "-%s-%s", l->last_index, step, hex);
+    restore_key_write(key, l->last_index, step, id);
     return key;
 }
 

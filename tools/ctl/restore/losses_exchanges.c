@@ -16,8 +16,8 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/record/held_back.h"
 #include "proto/record/order_text.h"
+#include "proto/recovery/held_back.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 

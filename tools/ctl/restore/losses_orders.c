@@ -9,8 +9,9 @@
 #include "base/clock.h"
 #include "proto/command/reply.h"
 #include "proto/format_rules.h"
-#include "proto/record/held_back.h"
 #include "proto/record/order_id.h"
+#include "proto/recovery/held_back.h"
+#include "proto/recovery/restore_key.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -263,8 +264,9 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
         read_extras(h->paid, &c.payment.extras);
     }
     if (format_has_rule(l->format, RULE_RESTORE_KEEPS_DECISIONS)) {
-        c.payment.event = STR_LITERAL(HELD_BACK_KEY_PREFIX "replayed");
+        c.payment.event = restore_key_payment_event();
     }
+    c.is_repeated = format_has_rule(l->format, RULE_RECOVERY_STATE_IS_EXPLICIT);
     enum ctl_exit rv = losses_submit(l, &c, &reply);
     rv = rv == CTL_OK && l->dry ? read_order_status(l, h->id, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;

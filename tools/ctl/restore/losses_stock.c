@@ -2,8 +2,8 @@
  *
  * Lost stock changes, restocked refunds and the units of lost orders are added up for each SKU, because a lost order may have taken units of
  * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed,
- * because PostgreSQL may lack the last orders that took them. The units of lost orders also get a ledger entry of their own,
- * for later stock counts: proto/record/held_back.h.
+ * because PostgreSQL may lack the last orders that took them. The units of lost orders are also recorded as withheld,
+ * for later stock counts: proto/recovery/withheld.h.
  *
  * A catalogue can lose orders for tens of thousands of SKUs, so each step sends the commands of many SKUs together.
  *
@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "proto/command/reply.h"
 #include "proto/format_rules.h"
-#include "proto/record/held_back.h"
+#include "proto/recovery/held_back.h"
 #include "server/start/restore.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/core/window.h"
@@ -45,7 +45,10 @@ struct sku_loss {
 static struct command *begin_command(const struct losses *l, struct sku_loss *s, const char *step)
 {
     CHECK(str_copy(s->key, sizeof s->key, str_from(losses_key(l, step, s->id))));
-    s->command = (struct command){.scope = STR_LITERAL(CTL_SCOPE), .key = str_from(s->key)};
+    s->command = (struct command){.scope = STR_LITERAL(CTL_SCOPE),
+                                  .key = str_from(s->key),
+                                  .is_repeated =
+                                      format_has_rule(l->format, RULE_RECOVERY_STATE_IS_EXPLICIT)};
     return &s->command;
 }
 
@@ -176,6 +179,7 @@ static enum ctl_exit prepare_record(struct losses *l, struct sku_loss *s)
     c->stock_count.reason = str_from(s->reason);
     c->stock_count.counted = sku->received > 0 ? sku->received : 0;
     c->stock_count.unshipped = -1;
+    c->withheld_change = format_has_rule(l->format, RULE_WITHHELD_UNITS_ARE_COUNTED) ? s->held : 0;
     return CTL_OK;
 }
 

@@ -5,21 +5,16 @@
 #include "proto/command/command.h"
 #include "proto/command/dated_count.h"
 #include "proto/credential.h"
-#include "proto/record/held_back.h"
+#include "proto/recovery/held_back.h"
+#include "proto/recovery/withheld.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/shop/stock_confirm.h"
 
-/* Reads the units that are held back for lost orders. Only a restored cluster is asked for its ledger. */
-static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held_back *held)
+static enum ctl_exit read_withheld_from_ledger(struct ctl *ctl, const char *id, int64_t *withheld)
 {
-    Holdfast__Response *status;
-    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &status);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    bool more = held_back_is_possible(status->node_status);
-    ctl_free(status);
+    struct held_back held = {0};
+    bool more = true;
     Holdfast__ListStockChanges body = HOLDFAST__LIST_STOCK_CHANGES__INIT;
     struct ctl_pages pages = {
         .question = {HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &body, CLIENT_TARGET_LEADER},
@@ -28,13 +23,13 @@ static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held
     body.limit = HELD_BACK_PAGE_ITEMS;
     body.held_back = true;
     while (more && ctl_next_page(ctl, &pages)) {
-        more = held_back_add_page(held, pages.page);
+        more = held_back_add_page(&held, pages.page);
     }
     ctl_free(pages.page);
     if (pages.rv == CTL_OK || held_back_has_no_ledger(pages.status)) {
+        *withheld = held_back_units(&held);
         return CTL_OK;
     }
-    *held = (struct held_back){0};
     ctl_say("this cluster was restored, and the stock history cannot be read from PostgreSQL: "
             "the count may include units that are held back for lost orders");
     if (ctl_given(ctl, "unshipped")) {
@@ -45,16 +40,45 @@ static enum ctl_exit read_held_back(struct ctl *ctl, const char *id, struct held
     return CTL_UNREACHABLE;
 }
 
+/* The count itself reports a SKU that does not exist. */
+static enum ctl_exit read_withheld_from_sku(struct ctl *ctl, const char *id, int64_t *withheld)
+{
+    Holdfast__GetSku body = HOLDFAST__GET_SKU__INIT;
+    Holdfast__Response *response;
+    body.id = ctl_lend(id);
+    enum ctl_exit rv = ctl_find(ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), &response);
+    if (rv == CTL_OK && response != NULL) {
+        *withheld = response->skus->items[0]->withheld;
+        ctl_free(response);
+    }
+    return rv;
+}
+
+/* Leaves *withheld unchanged if the SKU has no withheld units, or they cannot be read. */
+static enum ctl_exit read_withheld(struct ctl *ctl, const char *id, int64_t *withheld)
+{
+    Holdfast__Response *status;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &status);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    enum withheld_source source = withheld_source_of(status->node_status);
+    ctl_free(status);
+    if (source == WITHHELD_IN_SKU) {
+        return read_withheld_from_sku(ctl, id, withheld);
+    }
+    return source == WITHHELD_IN_LEDGER ? read_withheld_from_ledger(ctl, id, withheld) : CTL_OK;
+}
+
 /* Takes the held-back units out of the command, and says so. *units is their number. */
 static enum ctl_exit deduct_held_back(struct ctl *ctl, const char *id, struct command *c,
                                       int64_t *units)
 {
-    struct held_back held = {0};
-    enum ctl_exit rv = read_held_back(ctl, id, &held);
-    *units = held_back_deduct(&held, &c->stock_count.counted, &c->stock_count.unshipped);
-    if (held_back_units(&held) > 0) {
-        ctl_say("units that are held back for lost orders count as sold: %" PRId64 "%s",
-                held_back_units(&held),
+    int64_t withheld = 0;
+    enum ctl_exit rv = read_withheld(ctl, id, &withheld);
+    *units = withheld_deduct(withheld, &c->stock_count.counted, &c->stock_count.unshipped);
+    if (withheld > 0) {
+        ctl_say("units that are held back for lost orders count as sold: %" PRId64 "%s", withheld,
                 ctl_given(ctl, "unshipped") ? "; --unshipped must include those on the shelf" : "");
     }
     if (c->stock_count.counted < 0) {

@@ -1,8 +1,8 @@
 /* held_back: the units of orders that a restore has lost, as the stock ledger records them.
  * docs/internals/design/backups.md
  *
- * The state machine has no figure for these units, but they are on the shelf until they are shipped. So everything that
- * sends a count treats them as sold units, by the rules here. Two kinds of ledger entries give their number:
+ * Before data format 9, the ledger is the only record of these units. Later formats have a figure for them (withheld.h), and
+ * still write the entries, for imports that need their time and for programs of earlier releases. There are two kinds:
  *
  *     a count that changes nothing   "7 held back for lost orders at 2026-12-20T13:31:02.114Z"
  *     an adjustment that adds units  "lost order 0000A1C000R07"
@@ -23,15 +23,6 @@
 #define HELD_BACK_AT         " held back for lost orders at "
 #define HELD_BACK_RELEASE    "lost order " /* and the order's id */
 
-/* How the idempotency keys of the commands that settle the losses of a restore begin. */
-#define HELD_BACK_KEY_PREFIX "restore-"
-
-static inline bool held_back_has_prefix(struct str key)
-{
-    const struct str prefix = STR_LITERAL(HELD_BACK_KEY_PREFIX);
-    return key.len > prefix.len && memcmp(key.ptr, prefix.ptr, prefix.len) == 0;
-}
-
 /* Sums over the ledger of one SKU. Begin with zeros, and set after_ms if it is needed. */
 struct held_back {
     int64_t after_ms;
@@ -46,7 +37,10 @@ void held_back_write_reason(char out[static REASON_SIZE_MAX + 1], int64_t units,
 void held_back_add_entry(struct held_back *h, enum stock_change_kind kind, int64_t change,
                          struct str reason);
 
-/* Whether the ledger must be read. False for a cluster that was never restored. */
+/* By how much the ledger entry of this command changes the units, if the command succeeds at this log index. */
+int64_t held_back_change_of(const struct command *c, uint64_t index);
+
+/* False for a cluster that was never restored. */
 bool held_back_is_possible(const Holdfast__NodeStatusResult *leader);
 
 /* Adds a response to ListStockChanges that has STATUS_OK. Returns whether the next page is needed. */
@@ -57,13 +51,5 @@ bool held_back_has_no_ledger(Holdfast__Status status);
 
 /* The units that were held back after h->after_ms and may not be released. */
 int64_t held_back_units(const struct held_back *h);
-
-/* Takes the held-back units out of the numbers of a stock count, and returns how many those are. If *counted becomes
- * negative, the count is too low and must not be sent. The result does not depend on the SKU's figures, so a retry sends
- * the same command.
- *
- * A count with `unshipped` leads to the same stock with and without this step, so it may be sent as it is if the ledger
- * cannot be read. A count without it must wait. */
-int64_t held_back_deduct(const struct held_back *h, int64_t *counted, int64_t *unshipped);
 
 #endif

@@ -1,10 +1,5 @@
-/* See held_back.h.
- *
- * Counts and imports on a restored cluster read the ledger, so they depend on PostgreSQL.
- * Programs of earlier releases, and imports in data format 1, ignore held-back units. If a lost
- * order is released between a count and its retry, the retry is a different command and gets
- * IDEMPOTENCY_KEY_REUSED. */
-#include "proto/record/held_back.h"
+/* See held_back.h. Programs older than release 0.3.0, and imports in data format 1, ignore held-back units. */
+#include "proto/recovery/held_back.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -60,6 +55,17 @@ void held_back_add_entry(struct held_back *h, enum stock_change_kind kind, int64
     }
 }
 
+int64_t held_back_change_of(const struct command *c, uint64_t index)
+{
+    struct held_back h = {0};
+    if (index >= HELD_BACK_INDEX_MIN && c->kind == COMMAND_STOCK_COUNT) {
+        held_back_add_entry(&h, STOCK_COUNT, 0, c->stock_count.reason);
+    } else if (index >= HELD_BACK_INDEX_MIN && c->kind == COMMAND_STOCK_ADJUST) {
+        held_back_add_entry(&h, STOCK_ADJUSTMENT, c->stock_adjust.delta, c->stock_adjust.reason);
+    }
+    return h.units;
+}
+
 bool held_back_is_possible(const Holdfast__NodeStatusResult *leader)
 {
     return leader->term == 0 || /* the node is starting, and cannot tell */
@@ -89,15 +95,4 @@ int64_t held_back_units(const struct held_back *h)
 {
     int64_t units = h->units < h->units_after ? h->units : h->units_after;
     return units > 0 ? units : 0;
-}
-
-int64_t held_back_deduct(const struct held_back *h, int64_t *counted, int64_t *unshipped)
-{
-    int64_t units = held_back_units(h);
-    if (*unshipped >= 0) {
-        units = units < *unshipped ? units : *unshipped;
-        *unshipped -= units;
-    }
-    *counted -= units;
-    return units;
 }

@@ -1,0 +1,64 @@
+/* See withheld.h. */
+#include "engine/recovery/withheld.h"
+
+#include <sys/param.h>
+
+#include "engine/checkpoint.h"
+#include "engine/sales/stock.h"
+#include "engine/state/derived.h"
+#include "engine/views.h"
+
+bool engine_awaits_withheld(const struct engine *e)
+{
+    return rule_in_force(e, RULE_WITHHELD_UNITS_ARE_COUNTED) &&
+           scalars_at(e, 0)->awaits_withheld != 0;
+}
+
+bool engine_knows_withheld(const struct engine *e)
+{
+    return rule_in_force(e, RULE_WITHHELD_UNITS_ARE_COUNTED) && !engine_awaits_withheld(e);
+}
+
+int64_t withheld_units(const struct engine *e, uint32_t sku)
+{
+    return engine_knows_withheld(e) ? sku_shelf_at(e, sku)->withheld : 0;
+}
+
+void withheld_apply(struct engine *e, uint32_t sku, const struct command *c)
+{
+    /* The import finds this change in the ledger. */
+    if (c->withheld_change == 0 || engine_awaits_withheld(e)) {
+        return;
+    }
+    CHECK(rule_in_force(e, RULE_WITHHELD_UNITS_ARE_COUNTED));
+    CHECK(!sku_has_parts(e, sku));
+    /* Staff can release more units than were withheld. The rest is then an ordinary adjustment. */
+    struct sku_shelf *shelf = sku_shelf_edit(e, sku);
+    shelf->withheld = MIN(MAX(shelf->withheld + c->withheld_change, 0), STOCK_MAX);
+}
+
+void withheld_await_import(struct engine *e)
+{
+    bool was_restored = e->root->index >= RESTORE_GAP_MIN;
+    scalars_edit(e, 0)->awaits_withheld = was_restored && has_database(e);
+}
+
+enum result withheld_import(struct engine *e, const struct command *c, struct reply *r)
+{
+    struct str id = c->withheld_import.sku;
+    if (!engine_awaits_withheld(e)) {
+        return RESULT_OK; /* The import is complete, and its figures may be outdated by now. */
+    }
+    if (id.len == 0) {
+        scalars_edit(e, 0)->awaits_withheld = 0;
+        return RESULT_OK;
+    }
+    uint32_t sku = sku_find(e, id, hash_str(&e->secret, id));
+    if (sku == 0 || sku_has_parts(e, sku)) {
+        return refuse_not_found(r, SUBJECT_SKU);
+    }
+
+    /* Must succeed from here. */
+    sku_shelf_edit(e, sku)->withheld = c->withheld_import.units;
+    return RESULT_OK;
+}

@@ -1,0 +1,23 @@
+/* restore_key: the idempotency keys and event IDs that mark a command as the repetition of a lost one.
+ *
+ * Data formats 7 and 8 have no other mark. From format 9 on, the engine reads only command.is_repeated. Saved lists of losses,
+ * runbooks and earlier releases still send these forms, so the leader sets the flag for them. */
+#ifndef PROTO_RESTORE_KEY_H
+#define PROTO_RESTORE_KEY_H
+
+#include "proto/command/command.h"
+
+/* Writes the key of one step in a list of losses. last_index identifies the restore, and id the order or SKU. */
+void restore_key_write(char out[static KEY_SIZE_MAX + 1], int64_t last_index, const char *step,
+                       const char *id);
+
+/* The event ID of a repeated payment, whose key is the ID of the payment. */
+struct str restore_key_payment_event(void);
+
+/* Whether the command has one of the forms that holdfast has published for repetitions. */
+bool restore_key_marks(const struct command *c);
+
+/* The wider test of data formats 7 and 8, which any key with the right prefix passes. */
+bool restore_key_has_prefix(const struct command *c);
+
+#endif

@@ -1,0 +1,26 @@
+/* See withheld.h. If a lost order is released between a count and its retry, the retry is a different command and gets
+ * IDEMPOTENCY_KEY_REUSED. */
+#include "proto/recovery/withheld.h"
+
+#include <sys/param.h>
+
+#include "proto/recovery/held_back.h"
+
+enum withheld_source withheld_source_of(const Holdfast__NodeStatusResult *leader)
+{
+    if (!held_back_is_possible(leader)) {
+        return WITHHELD_NONE;
+    }
+    return leader->knows_withheld ? WITHHELD_IN_SKU : WITHHELD_IN_LEDGER;
+}
+
+int64_t withheld_deduct(int64_t withheld, int64_t *counted, int64_t *unshipped)
+{
+    int64_t units = withheld;
+    if (*unshipped >= 0) {
+        units = MIN(units, *unshipped);
+        *unshipped -= units;
+    }
+    *counted -= units;
+    return units;
+}
