@@ -36,6 +36,18 @@ test('backup-restore', find_program('python3'), args: [files('backup_restore.py'
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
   depends: [format_7, holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
+# Restores in the newest data format: what it changes, and then all other scenarios.
+format_9_sample = []
+foreach name : ['withheld_units_are_a_figure_of_the_sku', 'the_name_of_a_key_switches_off_no_check',
+    'a_waiting_line_gets_no_turn_and_time_stands_still', 'accepted_hand_overs_and_exchanges_are_not_judged_again',
+    'carts_leave_a_delivery_to_lost_preorders']
+  format_9_sample += 'Format9.test_' + name
+endforeach
+test('restore-format-9', find_program('python3'), args: [files('restore_format_9.py'), meson.project_build_root(), format_9_sample],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+test('restore-format-9-all', find_program('python3'), args: [files('restore_format_9.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
+
 # Applying the losses without a shell. Without names, the script runs every scenario of restore-losses in both of its ways.
 test('restore-apply', find_program('python3'),
   args: [files('restore_apply.py'), meson.project_build_root(), 'Applied.test_nothing_is_done_unasked',

@@ -1198,9 +1198,12 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("audit", *self.postgres)
 
         self.database.run("stop")
-        self.assertIsNotNone(count("A", 8, None, "blind"))
+        self.check_count_without_database(count)
         self.assertEqual((count("A", 5, 2, "told"), self.available()), (None, 3))
         self.assertEqual(self.sellable(), 3)
+
+    def check_count_without_database(self, count):
+        self.assertIsNotNone(count("A", 8, None, "blind"))
 
     def count_by_tool(self, sku, units, unshipped, key):
         done = self.cluster.ctl("sku", "count", sku, units, "--idempotency-key", key, "-o", "json",

@@ -74,6 +74,13 @@ test('ctl-rollback-format-7', find_program('python3'),
   args: [files('rollback.py'), meson.project_build_root(), '--format-7', '--except', 'three_hosts_with_the_backup',
     'three_hosts_with_the_backup_elsewhere'],
   depends: [format_7, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
+test('ctl-rollback-format-9', find_program('python3'),
+  args: [files('rollback.py'), meson.project_build_root(), '--format-9', 'hold_and_recovery', 'overruled_with_the_backup_elsewhere'],
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
+test('ctl-rollback-format-9-cases', find_program('python3'),
+  args: [files('rollback.py'), meson.project_build_root(), '--format-9', '--except', 'hold_and_recovery',
+    'overruled_with_the_backup_elsewhere'],
+  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 

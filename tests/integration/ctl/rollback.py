@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 """Hosts that are put back to a copy of their disks, while PostgreSQL keeps running: the hold, and `holdfastctl recover`.
 
-Usage: rollback.py BUILD [--format-7] [TEST...]
+Usage: rollback.py BUILD [--format-7 | --format-9] [TEST...]
 
-With --format-7, a cluster of one host begins in that data format, as an upgraded one has it.
+With --format-7, a cluster of one host begins in that data format, as an upgraded one has it. With --format-9, every
+cluster is raised to that format before it sells.
 """
 import contextlib
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -33,6 +35,16 @@ class ShopInFormat7(Shop):
             finally:
                 node.terminate()
         return host
+
+
+class ShopInFormat9(Shop):
+    pass
+
+
+def open_sale(shop, host):
+    if isinstance(shop, ShopInFormat9):
+        host.ctl("cluster", "format", "raise", "--to", 9, "--yes")
+    host.open_sale()
 
 
 def copy_disk(host):
@@ -110,7 +122,7 @@ def open_shop(shop, prepare=lambda host: None, **how):
     """Returns the host, the copy of its disk, and the result of prepare."""
     host = shop.set_up(**how)
     with host.running():
-        host.open_sale()
+        open_sale(shop, host)
         buy(host, "before")
         prepared = prepare(host)
         persist(host)
@@ -145,7 +157,7 @@ def test_hold_and_recovery(shop):
         host.ctl("cluster", "resume", "--yes", status=REFUSED, says="holdfastctl recover")
         host.ctl("audit", "--wait", "1s", status=FAILURE)
         assert "restore a backup" not in host.ctl("status", status=FAILURE).stderr
-        check_mark_is_repeated(host)
+        check_mark_is_repeated(shop, host)
     with database_away(shop), host.running():
         refuses_orders(host)
     with host.running():  # Its term is now above the database's.
@@ -164,8 +176,16 @@ def test_hold_and_recovery(shop):
         assert "adopt" not in host.ctl("persist", "status", status=FAILURE, says="rollback.md").stderr
 
 
-def check_mark_is_repeated(host):
+def check_mark_is_repeated(shop, host):
     """A node of the other history can skip the log entry that began the hold, so later entries must store it again."""
+    if isinstance(shop, ShopInFormat9):
+        def count_commands():
+            return re.search(r'^holdfast_proposals_total\{result="ok"\} (\d+)', host.ctl("node", "metrics", 1).stdout, re.M)[1]
+        assert host.ctl_json("lease", "list") == []
+        for _ in range(2):  # Nothing else is proposed meanwhile.
+            before = count_commands()
+            wait("another command", lambda: count_commands() != before)
+        return
     mark, = host.ctl_json("lease", "list")
     host.ctl("lease", "release", mark["name"], "--owner", mark["owner"], "--token", mark["token"])
     wait("a new mark", lambda: host.ctl_json("lease", "list"))
@@ -428,7 +448,7 @@ def test_several_servers(shop):
         psql(shop.url, f"SELECT n FROM generate_series(1, 99) n WHERE holdfast.shard(n::text, 2) = {shard} LIMIT 3").split()
         for shard in (0, 1)]
     with host.running():
-        host.open_sale()
+        open_sale(shop, host)
         host.ctl("shard", "move", "1", "--to", "b")
         buy(host, before)
         persist(host)
@@ -480,7 +500,7 @@ def three_hosts(shop, *, with_backup):
     for n, host in enumerate(hosts, 1):
         host.set_up(f"host-{n}.bundle")
     with two.serve(), three.serve(), one.running():
-        one.open_sale()
+        open_sale(shop, one)
         buy(one, "before")
         persist(one)
         one.copy_backup("first")
@@ -517,9 +537,10 @@ def test_three_hosts_with_the_backup_elsewhere(shop):
 def main():
     require_postgres()
     new_shop = Shop
-    if "--format-7" in sys.argv:
-        sys.argv.remove("--format-7")
-        new_shop = ShopInFormat7
+    for option, kind in ("--format-7", ShopInFormat7), ("--format-9", ShopInFormat9):
+        if option in sys.argv:
+            sys.argv.remove(option)
+            new_shop = kind
     for number in 1, 2, 3:
         subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
 

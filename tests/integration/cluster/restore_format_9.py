@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""Restores in data format 9, whose state has the hold, the withheld units and the mark of a repeated command.
+
+Usage: restore_format_9.py BUILD [Format9.test_name]...
+The class also runs the scenarios of restore_apply.py, except those about older formats.
+"""
+import pathlib
+import re
+
+import harness
+import restore_apply
+from holdfastctl import OK, REFUSED, UNREACHABLE
+
+OLDER_FORMATS = re.compile(r"format_[67]|first_format|units_and_money")
+
+
+class Format9(restore_apply.Applied):
+    def setUp(self):
+        super().setUp()
+        self.cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
+
+    def withheld(self):
+        return {sku["id"]: sku.get("withheld", 0) for sku in self.cluster.ctl_json("sku", "list")}
+
+    def check_count_without_database(self, count):
+        self.assertEqual((count("A", 9, None, "blind"), self.available()), (None, 5))
+
+    def test_a_batch_of_counts_keeps_the_units_of_lost_orders_off_sale(self):
+        self.sold = {}
+        self.check_counts(self.count_in_batch)
+        self.assertEqual((self.count_in_batch("B", 6, 2, "held"), self.available("B")), (None, 4))
+
+    def test_withheld_units_are_a_figure_of_the_sku(self):
+        losses = self.lose_orders()
+        self.assertEqual(self.withheld(), {"A": 4, "B": 2, "N": 2})
+        self.database.run("stop")
+        self.release(losses, "a")
+        lost = next(row["id"] for row in losses if row.get("order", {}).get("user_id") == "c")
+        stage = self.cluster.stage
+        stage.expect(201, "POST", "/v1/skus/B/adjustments", {"delta": 1, "reason": f"lost order {lost}"}, who="admin",
+                     listener="admin", key="release")
+        self.assertEqual(self.withheld(), {"A": 2, "B": 1, "N": 2})
+
+        read = stage.expect(200, "GET", "/v1/skus/A?consistency=strong", who="admin")
+        self.assertEqual(read.json["withheld"], 2)
+        stage.expect(200, "PUT", "/v1/skus/A", {**read.json, "withheld": 7}, who="admin", listener="admin",
+                     headers={"If-Match": read.headers["etag"]})
+        self.assertEqual(self.withheld()["A"], 2)
+
+        # Only --shipped-until needs the ledger, and only for a SKU that has withheld units.
+        stock = pathlib.Path(self.cluster.path("stock.csv"))
+        stock.write_text("sku,received\nA,10\n")
+        self.cluster.ctl("sku", "import", stock, status=REFUSED, says="2 more are held back")
+        stock.write_text("sku,stock\nN,5\n")
+        self.cluster.ctl("sku", "import", stock, "--shipped-until", "now", status=UNREACHABLE, says="cannot be read")
+        self.release(losses, "d")
+        self.cluster.ctl("sku", "import", stock, "--shipped-until", "now", status=OK)
+        self.assertEqual(self.available("N"), 5)
+
+    def test_withheld_units_outlast_another_restore(self):
+        self.lose_orders()
+        self.save()
+        self.pay(self.order("e"))
+        self.wait_persisted()
+        self.restore()
+        self.adopt()
+        self.assertEqual(self.withheld(), {"A": 5, "B": 2, "N": 2})
+
+    def test_the_name_of_a_key_switches_off_no_check(self):
+        self.cluster.shop("S", "A", units=8)
+        self.save()
+        self.restore()
+        for key in "restore-fix", "restore-2027-01-04", "other":
+            self.cluster.ctl("sku", "adjust", "--yes", "--idempotency-key", key, "--", "A", -100, status=REFUSED,
+                             says="INSUFFICIENT_STOCK")
+        refused = self.cluster.stage.expect(409, "POST", "/v1/skus/A/adjustments", {"delta": -100}, who="admin",
+                                            listener="admin", key="restore-1-hold-0123456789abcdef")
+        self.assertEqual((refused.code, self.available()), ("INSUFFICIENT_STOCK", 8))
+
+
+for name in filter(OLDER_FORMATS.search, dir(Format9)):
+    setattr(Format9, name, None)
+
+if __name__ == "__main__":
+    harness.run_unittest()
