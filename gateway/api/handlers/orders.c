@@ -236,8 +236,9 @@ void orders_place(struct exchange *x)
         refuse_early(x, o) || !admit_sale(x, o->sale)) {
         return;
     }
+    /* Only the head is cleared, because the body has room for 100 order lines. */
+    memset(&c, 0, offsetof(struct command, order_place));
     c.kind = COMMAND_ORDER_PLACE;
-    c.scope = c.key = (struct str){NULL, 0};
     if (x->caller.role == ROLE_USER && client_format(x->gateway->client) == 1) {
         o->price = (struct command_price){false, 0}; /* sale pages always send one */
     }
