@@ -13,6 +13,8 @@ project('holdfast', 'c',
 
 cc = meson.get_compiler('c')
 sanitized = get_option('b_sanitize') != 'none' or get_option('fuzz')
+# For large parts in which the tests spend little time. With these sanitizers, optimization doubles the time to compile them.
+cold_options = get_option('b_sanitize') == 'address,undefined' ? ['optimization=0'] : []
 
 add_project_arguments('-D_GNU_SOURCE', '-DHOLDFAST_VERSION="' + meson.project_version() + '"', language: 'c')
 add_project_arguments(cc.get_supported_arguments(

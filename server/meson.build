@@ -63,7 +63,7 @@ server_lib = static_library('server',
   'group/submit_queue.c',
   'group/reads/views.c',
   'group/warm_up.c',
-  include_directories: root_inc,
+  include_directories: root_inc, override_options: cold_options,
   dependencies: [base, proto, net, status_http_dep, engine_dep, raft_dep, storage_dep, libuv, libsodium,
     threads])
 server_dep = declare_dependency(link_with: server_lib, include_directories: root_inc,

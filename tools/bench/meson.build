@@ -20,6 +20,7 @@ bench_lib = static_library('bench',
   'usage.c',
   'user_tokens.c',
   'rush/witness.c',
+  override_options: cold_options,
   include_directories: root_inc, dependencies: [base, proto, net, libuv, libjansson, libsodium, libssl, libcrypto])
 bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_inc,
   dependencies: [base, proto, net, libuv, libjansson, libsodium, libssl, libcrypto])
@@ -27,4 +28,4 @@ holdfast_bench = executable('holdfast-bench', commit_of_build,
   'sale/buyer.c', 'draw/draw.c', 'draw/draw_check.c', 'draw/draw_crowd.c', 'draw/draw_stage.c', 'failover.c', 'main.c', 'orders.c',
   'page.c', 'pages.c', 'rush/rush.c', 'rush/rush_check.c', 'rush/rush_person.c', 'rush/rush_report.c',
   'rush/rush_request.c', 'rush/rush_stage.c', 'sale/sale.c', 'sale/sale_check.c', 'sale/sale_events.c', 'sale/sale_stage.c',
-  dependencies: [bench_dep], install: true)
+  dependencies: [bench_dep], override_options: cold_options, install: true)

@@ -210,7 +210,7 @@ ctl_lib = static_library('ctl',
   'postgres/user.c',
   'postgres/user_log.c',
   'postgres/webhook.c',
-  include_directories: root_inc,
+  include_directories: root_inc, override_options: cold_options,
   dependencies: [base, proto, proto_json, net, sheet_dep, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
 ctl_dep = declare_dependency(link_with: ctl_lib, include_directories: root_inc,
   dependencies: [base, proto, proto_json, net, sheet_dep, migrate_dep, raft_dep, server_dep, relay_sink_dep, libjansson, libpq, libsodium])
