@@ -12,6 +12,8 @@ VERSION_MIN = 20
 MISSING = (f"This stage needs Node.js {VERSION_MIN} or later, with npm. Debian 13 has it: apt install nodejs npm. Debian 12 has "
            "version 18: install a newer one from https://nodejs.org/en/download, and add its folder bin to PATH.")
 SLOW = ".slow.test.ts"
+RELEASE = ".release.test.ts"
+ORDINARY = ".test.ts"
 # These only catch a hang.
 TIMEOUT_S = 600
 SLOW_TIMEOUT_S = 1800
@@ -32,10 +34,15 @@ def find_search_path(path: str) -> str | None:
     return None
 
 
-def find_tests(packages: list[pathlib.Path], *, slow: bool) -> list[tuple[pathlib.Path, pathlib.Path]]:
+def ending_of(source: pathlib.Path) -> str:
+    """The end of a test file's name, which decides its stage."""
+    return next(ending for ending in (SLOW, RELEASE, ORDINARY) if source.name.endswith(ending))
+
+
+def find_tests(packages: list[pathlib.Path], ending: str) -> list[tuple[pathlib.Path, pathlib.Path]]:
     """Returns each package with each of its test files. It looks at the sources, because dist keeps deleted tests."""
     return [(package, source.relative_to(package)) for package in packages
-            for source in sorted(package.glob("test/**/*.test.ts")) if source.name.endswith(SLOW) == slow]
+            for source in sorted(package.glob("test/**/*.test.ts")) if ending_of(source) == ending]
 
 
 def run_test(package: pathlib.Path, source: pathlib.Path, environment: dict[str, str]) -> tuple[bool, list[str], str]:

@@ -109,7 +109,7 @@ class Runner:
 
     def test_with_node(self, stage: str, build: Build, part: Node) -> None:
         environment = {"BUILD_DIR": os.path.abspath(build.folder), "PATH": self.node_path}
-        tests = node.find_tests([pathlib.Path(package) for package in part.packages], slow=part.slow)
+        tests = node.find_tests([pathlib.Path(package) for package in part.packages], part.ending)
         if part.packages and not tests:
             self.tally.count(f"{stage}: no test file was found", False)
         with concurrent.futures.ThreadPoolExecutor(part.jobs) as pool:

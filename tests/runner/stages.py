@@ -11,6 +11,8 @@ CORES = len(os.sched_getaffinity(0))
 UNITS = CORES + 1  # Some unit tests wait for timers.
 # A cluster test waits most of the time, so more of them than cores can run together.
 CLUSTERS = min(2 * CORES, 8)
+# The tests of features wait three fifths of their time, and depend less on deadlines than those of faults.
+FEATURES = min(2 * CORES + 1, 8)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -42,7 +44,7 @@ class Node:
     """The part of a stage that needs Node.js."""
     checks: tuple[tuple[str, ...], ...] = ()  # Commands that count as one test each.
     packages: tuple[str, ...] = ()  # The folders whose test files it runs.
-    slow: bool = False  # Either the files named *.slow.test.ts, or the others.
+    ending: str = ".test.ts"  # That of their names: see ending_of in node.py.
     jobs: int = min(CORES + 1, CLUSTERS)  # These tests wait less than other cluster tests.
 
 
@@ -76,6 +78,7 @@ EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multip
 GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 10)))
 
 EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc", "ebd44226", "23f6113c")
+FIRST_AND_LAST_RELEASE = (EARLIER_RELEASES[0], EARLIER_RELEASES[-1])
 PACKAGES = ("integrations/client", "integrations/checkout")
 WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 TIMED_DRILL = ("timeout", "--foreground", "--verbose", "30m", "node", "integrations/checkout/dist/test/drill.slow.test.js")
@@ -90,9 +93,9 @@ QUICK = Stage(GCC, (Run(("unit", "table"), perturb=True), Run(names=("sim chain 
 
 STAGES = {
     "default": Stage(GCC, (
-        Run(("main",), jobs=CLUSTERS, early=True), Run(("unit",), jobs=UNITS, perturb=True),
+        Run(("main",), jobs=FEATURES, early=True), Run(("unit",), jobs=UNITS, perturb=True),
         Run(("table", "tidy", "sim"), perturb=True, untimed=True))),
-    "cluster": Stage(GCC, (clusters("cluster"),)),
+    "cluster": Stage(GCC, (Run(("cluster",), jobs=FEATURES),)),
     "sanitizers": Stage(ASAN, (
         Run(("unit", "table"), options=("--setup", "asan", "--no-suite", "once"), jobs=UNITS),
         Run(names=("relay-nats-cases", "relay-refused", "gateway_behaviour-cases", "gateway_behaviour", "relay-crashes",
@@ -100,14 +103,18 @@ STAGES = {
                    "gateway_certificates", "relay-nats", "gateway_http"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
     "upgrade": Stage(GCC, (clusters("upgrade"),),
-                     prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES),)),
-    "faults": Stage(GCC, (Run(("sim-long", "fuzz-smoke"), perturb=True, untimed=True), clusters("faults")),
-                    further_builds=(FAILPOINTS,)),
+                     prepare=(("tests/support/earlier_build.py", GCC.folder, *FIRST_AND_LAST_RELEASE),)),
     "lint": Stage(GCC, (Run(("lint",), untimed=True),), whole_product=False,
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
+    "faults": Stage(GCC, (Run(("sim-long", "fuzz-smoke"), perturb=True, untimed=True), clusters("faults")),
+                    further_builds=(FAILPOINTS,)),
     "integrations": Stage(GCC, (), prepare=WORKSPACE,
                           node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),
-    "drop": Stage(GCC, (Run(("drop",)),), prepare=WORKSPACE, node=Node(packages=PACKAGES, slow=True, jobs=1), alone=True),
+    "release": Stage(GCC, (Run(("release-untimed",), perturb=True, untimed=True), clusters("release")),
+                     prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES), *WORKSPACE),
+                     node=Node(packages=PACKAGES, ending=".release.test.ts")),
+    "drop": Stage(GCC, (Run(("drop",)),), prepare=WORKSPACE, node=Node(packages=PACKAGES, ending=".slow.test.ts", jobs=1),
+                  alone=True),
     "vendure": Stage(GCC, (), prepare=(*WORKSPACE, ("integrations/install", "vendure")),
                      node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
     "browser": Stage(GCC, (Run(("browser",)),),

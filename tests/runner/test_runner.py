@@ -189,7 +189,7 @@ class FindingNode(unittest.TestCase):
 
     def test_each_test_file_has_one_stage(self):
         found = [package / source for stage in STAGES.values() if stage.node for package, source in
-                 node.find_tests([ROOT / package for package in stage.node.packages], slow=stage.node.slow)]
+                 node.find_tests([ROOT / package for package in stage.node.packages], stage.node.ending)]
         listed = [ROOT / path for path in source_files(ROOT)
                   if path.parts[0] == "integrations" and path.parts[1] != "vendure" and ".test." in path.name]
         self.assertEqual(sorted(found), listed)

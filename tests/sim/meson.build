@@ -12,15 +12,16 @@ sim = executable('holdfast-sim', clock_sources, persister_sources, files('../../
   c_args: '-DPERSISTER_QUEUE_SIZE=((size_t)2 << 20)',
   dependencies: [raft_dep, engine_dep, engine_model_dep, fairness_dep, generator_dep, migrate_dep, base, threads], include_directories: root_inc)
 
-# The suite sim is in the default stage, sim-long in the stage faults.
+# The suite sim is in the default stage, sim-long in the stage faults, and release-untimed in the stage release.
 # 1,600 seeds in slices that may run in parallel; every 25th is
 # run twice and compared. A kind of fault that never strikes in a slice fails it:
 # acknowledged events that the database loses while they are in memory are rare, so these slices were chosen.
 first_seeds = {'chain': ['1', '201', '401', '801', '1001'], 'engine': ['1041', '401', '521', '801', '921']}
+suite_of_slice = {'chain 1': 'sim', 'engine 1041': 'release-untimed', 'engine 801': 'release-untimed', 'engine 921': 'release-untimed'}
 foreach machine, count : {'chain': '200', 'engine': '120'}
   foreach first : first_seeds[machine]
     test('sim ' + machine + ' seeds from ' + first, sim, timeout: 1800,
-      suite: first == '1' ? 'sim' : 'sim-long', priority: machine == 'engine' ? 2 : 1,
+      suite: suite_of_slice.get(machine + ' ' + first, 'sim-long'), priority: machine == 'engine' ? 2 : 1,
       args: ['--machine', machine, '--seed', first, '--count', count, '--duration', '12',
         '--twice-every', '25', '--quiet'])
   endforeach

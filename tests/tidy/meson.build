@@ -49,6 +49,8 @@ test('javascript', python, args: [files('javascript_source.py'), meson.project_s
   suite: 'lint', timeout: 300)
 test('javascript-finds', python, args: [files('test_javascript_source.py'), javascript_tools], suite: 'lint', timeout: 300)
 # Static analysis of new C files and of those that parse input.
-test('c-lint', python, args: [files('../../tools/lint'), '--slice'], suite: 'lint', timeout: 1800, is_parallel: false)
+foreach name, part : {'c-lint': ['lint', ['--quick']], 'c-lint-deep': ['release-untimed', []]}
+  test(name, python, args: [files('../../tools/lint'), '--slice', part[1]], suite: part[0], timeout: 1800, is_parallel: false)
+endforeach
 test('c-lint-finds', python, args: [files('test_lint.py')], suite: 'lint', timeout: 300)
 test('engine-symbols', find_program('engine_symbols.py'), args: [engine_lib], suite: 'tidy')

@@ -13,6 +13,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FAULT = "#include <stdlib.h>\nstatic inline int parse(const char *text) { return atoi(text); }\n"  # cert-err34-c
+LEAK = "#include <stdlib.h>\nint leak(void) { return malloc(1) != NULL; }\n"  # Only the analyzer follows paths.
 TREE = {
     "meson.build": "project('p', 'c')\nstatic_library('p', 'older.c', 'good.c', 'tests/new.c')\n"
                    "custom_target('made', output: 'made.h', command: ['touch', '@OUTPUT@'])\n",
@@ -28,7 +29,7 @@ TREE = {
 }
 
 
-def findings(tree, cache):
+def findings(tree, cache, *options):
     """Lints a new checkout with these files, and returns the names of those in which it found the fault."""
     with tempfile.TemporaryDirectory() as name:
         top = pathlib.Path(name)
@@ -36,9 +37,9 @@ def findings(tree, cache):
         for path, text in tree.items():
             (top / path).parent.mkdir(parents=True, exist_ok=True)
             (top / path).write_text(text)
-        done = subprocess.run([sys.executable, top / "tools/lint", "--slice"], capture_output=True, text=True, check=False,
-                              env={**os.environ, "XDG_CACHE_HOME": cache})
-    found = set(re.findall(r"(\w+\.[ch]):\d+:\d+: error: .*cert-err34-c", done.stdout))
+        done = subprocess.run([sys.executable, top / "tools/lint", "--slice", *options], capture_output=True, text=True,
+                              check=False, env={**os.environ, "XDG_CACHE_HOME": cache})
+    found = set(re.findall(r"(\w+\.[ch]):\d+:\d+: error: .*(?:cert-err34-c|analyzer-unix.Malloc)", done.stdout))
     print(done.stdout + done.stderr)
     assert done.returncode == 1 and f"findings in {len(found)} " in done.stdout
     return found | ({"cppcheck"} if "findings by cppcheck" in done.stdout else set())
@@ -51,6 +52,8 @@ def main():
         spoiled = {**TREE, "good.c": FAULT + "int beyond(void) { int a[1] = {0}; return a[1]; }\n", "good.h": FAULT}
         for _ in range(2):  # A finding is reported again.
             assert findings(spoiled, cache) == {"good.c", "good.h", "new.c", "new.h", "cppcheck"}
+        assert findings({**TREE, "good.c": LEAK}, cache, "--quick") >= {"good.c", "new.c", "new.h"}
+        assert os.listdir(f"{cache}/holdfast/lint-quick") == ["good.h"]
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ endforeach
 main_cases = ['what_matters_first', 'no_leader', 'orders']
 test('dashboard', needs, args: [in_browser, files('dashboard.py'), main_cases], suite: 'main', priority: 1, timeout: 300)
 test('dashboard-cases', needs, args: [in_browser, files('dashboard.py'), '--except', main_cases],
-  suite: 'cluster', priority: 1, timeout: 300)
+  suite: 'release', priority: 1, timeout: 300)
 test('dashboard-orders', needs, args: [in_browser, files('dashboard_orders.py'), meson.project_build_root()],
   suite: 'browser', timeout: 300, depends: [holdfast_gateway, format_5, holdfastctl])
 test('dashboard-checkout', needs, args: [in_browser, files('dashboard_checkout.py'), meson.project_build_root()],

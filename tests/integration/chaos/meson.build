@@ -36,9 +36,11 @@ foreach incident, finds : {
 endforeach
 
 # A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.
-test('chaos-sample', system_python, suite: 'faults', priority: 1, timeout: 900,
-  args: [files('chaos_sample.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
+foreach name, part : {'chaos-sample': ['faults', ['--count', '3']], 'chaos-sample-long': ['release', []]}
+  test(name, system_python, suite: part[0], priority: 1, timeout: 900,
+    args: [files('chaos_sample.py'), meson.project_build_root(), part[1]],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
+endforeach
 
 # The restore drill, with and without the archived log and PostgreSQL. More seeds: restore_drill.py build --seed 6 --count 40
 test('restore-drill', system_python, suite: 'faults', priority: 1, timeout: 600,

@@ -57,7 +57,7 @@ endforeach
 foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_shares', 'gateway_refuses']
   test(name + '-https-workers', find_program('python3'),
     args: [files(name + '.py'), holdfast_gateway, holdfastd, '--https-workers'],
-    suite: 'cluster', timeout: 300,
+    suite: name == 'gateway_shares' ? 'release' : 'cluster', timeout: 300,
     depends: [first_format, format_5, holdfast_gateway, holdfastd, faultclock])
 endforeach
 

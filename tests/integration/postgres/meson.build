@@ -63,7 +63,8 @@ foreach name, tests : {
 }
   test('postgres-' + name, system_python,
     args: [files('postgres_connections.py'), meson.project_build_root(), tests],
-    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultclock],
+    suite: name == 'shards' ? 'release' : 'cluster', timeout: 300)
 endforeach
 
 # It fails over to a copy that lacks the newest orders.

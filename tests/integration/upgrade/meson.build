@@ -1,3 +1,5 @@
+# The suite upgrade runs only programs of the first and the last release. Tests that need another one are in the suite release.
+
 # In which data format a cluster begins, and a restored one. One of them: tests/integration/upgrade/data_format.py build test_restored
 test('data-format', find_program('python3'), args: [files('data_format.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', priority: 2, timeout: 900)
@@ -11,17 +13,17 @@ test('upgrade', find_program('python3'),
 # The same from 6223a82, with each data format that it knows.
 test('upgrade-6223a82', find_program('python3'),
   args: [files('upgrade_rolling.py'), '6223a82', meson.project_build_root(), '--seconds', '0', '--again', '2', '--raise'],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'release', timeout: 900)
 
 # A demo directory of the last release whose demo used the cluster key.
 test('upgrade-demo', find_program('python3'),
   args: [files('upgrade_demo.py'), 'feda2b08', meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'release', timeout: 900)
 
 # Today's demo and fault tool with the node of a release that has no root key.
 test('earlier-programs', find_program('python3'),
   args: [files('earlier_programs.py'), '6223a82', meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'release', timeout: 900)
 
 # With PostgreSQL, and payments of before, in between and after.
 test('upgrade-payments', find_program('python3'),
@@ -31,22 +33,22 @@ test('upgrade-payments', find_program('python3'),
 # With PostgreSQL, and all that data formats 2 and 3 have.
 test('upgrade-postgres', find_program('python3'),
   args: [files('upgrade_postgres.py'), '6223a82', meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'release', timeout: 900)
 
 # From release 0.2.0 to data format 5: what is refused before the raise, and what old orders can do after it.
 test('upgrade-orders', find_program('python3'),
   args: [files('upgrade_orders.py'), 'feda2b08', meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'release', timeout: 900)
 
 # From releases 0.3.0 to 0.6.0 and back, with credentials and all that their data formats have; then the format is raised.
 foreach release : ['3e526ac3', '230a38fc', 'ebd44226', '23f6113c']
   test('upgrade-' + release, find_program('python3'),
     args: [files('upgrade_release.py'), release, meson.project_build_root()],
-    depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: 'upgrade', timeout: 900)
+    depends: [holdfastd, holdfast_gateway, holdfastctl], priority: 2, suite: release == '23f6113c' ? 'upgrade' : 'release', timeout: 900)
 endforeach
 
 test('upgrade-carts', find_program('python3'), args: [files('upgrade_carts.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'release', timeout: 900)
 
 test('upgrade-withheld', find_program('python3'), args: [files('upgrade_withheld.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
@@ -57,11 +59,11 @@ test('restore-releases', find_program('python3'),
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
 
 test('upgrade-counts', find_program('python3'), args: [files('upgrade_counts.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
+  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'release', timeout: 900)
 
 # From 6223a82 on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 3, suite: 'upgrade', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 3, suite: 'release', timeout: 900)
 
 # The package, installed on three hosts as docs/operations/manual-setup.md says. Quick where the build is configured for /usr:
 # then it is packed as it is. With another package: tests/integration/upgrade/deploy_page.py PACKAGE.deb

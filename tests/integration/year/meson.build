@@ -1,6 +1,6 @@
 # A few weeks of the year. ../../README.md has the whole runs.
 year_programs = [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay, faultclock]
 year_sample = [files('year.py'), meson.project_build_root(), '--weeks', '4', '--buyers', '120']
-test('year', find_program('python3'), args: year_sample, depends: year_programs, suite: 'faults', priority: 1, timeout: 300)
+test('year', find_program('python3'), args: year_sample, depends: year_programs, suite: 'release', priority: 1, timeout: 300)
 test('bench-year', find_program('python3'), args: [year_sample, '--no-restarts'],
   depends: year_programs, suite: 'bench', timeout: 300)

@@ -6,7 +6,7 @@ endforeach
 test('bench-checks', find_program('python3'),
   args: [files('test_bench_checks.py'), holdfast_bench, sanitized or cc.get_id() == 'clang' ? ['--sample'] : []],
   depends: holdfastctl,
-  suite: sanitized ? 'unit' : 'cluster', priority: 2, timeout: 900)
+  suite: sanitized ? 'unit' : 'release', priority: 2, timeout: 900)
 foreach name : ['backup_prune', 'config_archive', 'host_config', 'parse', 'refusal', 'table', 'output', 'read_json', 'stock_count', 'stock_file', 'sku_alike', 'top']
   test('ctl-' + name, executable('test_ctl_' + name, 'test_ctl_' + name + '.c',
     dependencies: [ctl_dep, cmocka]), suite: 'unit')
