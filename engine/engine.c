@@ -25,6 +25,7 @@
 #include "engine/orders/fingerprint.h"
 #include "engine/orders/idempotency.h"
 #include "engine/orders/order_archive.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/orders/order_place.h"
 #include "engine/orders/order_recall.h"
 #include "engine/orders/order_replace.h"
@@ -294,6 +295,8 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
         return withheld_import(e, c, r);
     case COMMAND_ORDERS_PRUNE:
         return orders_prune(e, c, r);
+    case COMMAND_LOSS_RECORD:
+        return loss_record(e, c);
     case COMMAND_LINE_ENTER:
         return line_enter(e, c, r);
     case COMMAND_LINE_LEAVE:
@@ -450,9 +453,9 @@ static void fetch_older_order(struct engine *e, const struct intent *in)
 }
 
 /* The caller can correct such a request, and send it under the same key. */
-static bool is_malformed(const struct reply *r)
+static bool is_correctable(const struct reply *r)
 {
-    return r->result == RESULT_INVALID && r->detail != 0;
+    return (r->result == RESULT_INVALID && r->detail != 0) || r->result == RESULT_ORDER_OUTDATED;
 }
 
 /* The key belongs to a payment whose answer has expired. Stored in its place, the refusal would hide the order that it paid. */
@@ -486,7 +489,7 @@ static void run_and_keep(struct engine *e, struct intent *in, struct reply *r)
         sale_hide_witness(e, e->about.sale, r);
     }
     bool placed = placing && r->result == RESULT_OK && (r->flags & REPLY_ENTERED) == 0;
-    bool kept = keyed && !placed && !result_is_try_again(r->result) && !is_malformed(r) &&
+    bool kept = keyed && !placed && !result_is_try_again(r->result) && !is_correctable(r) &&
                 !is_key_taken(e, r) && !payment_is_none(e, in, r->result);
     if (!kept || e->root->initialized == 0) {
         return;

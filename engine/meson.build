@@ -9,7 +9,7 @@ engine_sources = files(
   'turns/hold_guard.c', 'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
   'orders/cart.c',
   'orders/fingerprint.c', 'orders/idempotency.c', 'orders/order.c', 'orders/order_archive.c', 'orders/order_details.c',
-  'orders/order_place.c', 'orders/order_recall.c', 'orders/order_replace.c',
+  'orders/order_outdated.c', 'orders/order_place.c', 'orders/order_recall.c', 'orders/order_replace.c',
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',
   'orders/demand.c', 'orders/gate.c', 'orders/order_extras.c',
   'refunds/exchange_price.c', 'refunds/order_exchange.c', 'refunds/order_refund.c', 'refunds/order_restock.c',

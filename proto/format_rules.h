@@ -39,7 +39,8 @@
     RULE(RESTORE_KEEPS_PREORDERS,   8, "a restore cannot hold back more units than are in stock") \
     RULE(CATALOGUE_SALES,           8, "there are no catalogue sales") \
     RULE(RECOVERY_STATE_IS_EXPLICIT, 9, "during the hold after a restore, an idempotency key that begins with restore- switches off the stock check") \
-    RULE(WITHHELD_UNITS_ARE_COUNTED, 9, "SKUs do not show their withheld units, and a stock count after a restore needs PostgreSQL")
+    RULE(WITHHELD_UNITS_ARE_COUNTED, 9, "SKUs do not show their withheld units, and a stock count after a restore needs PostgreSQL") \
+    RULE(ACCEPTED_LOSS_IS_RECORDED, 9, "after persist accept-loss, outdated rows of PostgreSQL can put units on sale twice")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,

@@ -6,6 +6,7 @@
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/sale_retire.h"
 #include "engine/sales/stock.h"
@@ -254,6 +255,7 @@ void order_forget(struct engine *e, uint32_t slot)
     }
     if (!order_has_key(o)) {
         recall_note_left(e, o->id);
+        order_note_outdated_left(e, slot);
         if (order_is_evictable(o)) {
             due_heap_remove(&e->recalled, slot);
         }

@@ -26,6 +26,12 @@ static bool may_be_archived(const struct engine *e, uint64_t id)
            recall_note_at(e, note_slot(id))->absent != id;
 }
 
+enum result refuse_absent_order(const struct engine *e, uint64_t id, struct reply *r)
+{
+    bool is_lost = engine_order_predates_loss(e, id) && !engine_may_have_pruned(e, id);
+    return refuse_not_found(r, is_lost ? SUBJECT_LOST_ORDER : SUBJECT_ORDER);
+}
+
 enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r)
 {
     if (!engine_may_have_forgotten(e, id) && engine_may_have_pruned(e, id)) {
@@ -51,7 +57,7 @@ enum result refuse_late_order(const struct engine *e, uint64_t id, struct reply 
         return refuse_not_found(r, SUBJECT_FORGOTTEN_ORDER);
     }
     if (!may_be_archived(e, id)) {
-        return refuse_not_found(r, SUBJECT_ORDER);
+        return refuse_absent_order(e, id, r);
     }
     r->order = id;
     return RESULT_ARCHIVED;

@@ -17,6 +17,8 @@ static inline bool can_exist(const struct engine *e, uint64_t id)
     return order_id_index(id) < e->root->index && order_id_shard(id) < e->root->shards;
 }
 
+/* What a command gets whose order is neither in memory nor in PostgreSQL. */
+enum result refuse_absent_order(const struct engine *e, uint64_t id, struct reply *r);
 /* What a command gets whose order is not in memory: NOT_FOUND, or ARCHIVED when PostgreSQL may have
  * it. */
 enum result refuse_order(const struct engine *e, uint64_t id, struct reply *r);

@@ -18,7 +18,7 @@
  * share notes by a part of their id; that a stranger's note is in the way costs one more read.
  *
  * That there is no such order is true for ever, for ids follow from log indexes. So that note is kept
- * until another one needs its place.
+ * until another one needs its place. After an accepted loss it may be dropped earlier (order_outdated.c).
  *
  * Rows of old orders are deleted one day (holdfastctl order prune). An order that came back in the
  * middle of that would be in memory without a row, and its next event could not be written. So orders
@@ -179,6 +179,22 @@ static enum result check_room(const struct engine *e, const struct order_view *q
     return fits ? RESULT_OK : refuse_capacity(r, LIMIT_ORDERS);
 }
 
+static enum result note_absent(struct engine *e, uint64_t id)
+{
+    recall_note_edit(e, note_slot(id))->absent = id;
+    return RESULT_OK;
+}
+
+static enum result check_row(const struct engine *e, const struct order_view *q, uint32_t sale,
+                             struct order_line lines[static ORDER_LINES_MAX])
+{
+    if (sale == 0 || !suits_sale(e, q, sale) || !resolve_lines(e, q, lines) ||
+        !is_exchange_consistent(e, q) || !is_successor_consistent(e, q)) {
+        return RESULT_INVALID;
+    }
+    return payment_check_recall(e, q);
+}
+
 enum result order_recall(struct engine *e, const struct command *c, struct reply *r)
 {
     const struct order_view *q = &c->order_recall.order;
@@ -196,15 +212,13 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
     /* Pruned since it was read: the command that comes again is told so. */
     bool pruned = engine_may_have_pruned(e, q->id) && q->status != ORDER_REFUND_DUE;
     if (q->status == ORDER_NONE || pruned) {
-        recall_note_edit(e, note_slot(q->id))->absent = q->id;
-        return RESULT_OK;
+        return note_absent(e, q->id);
     }
     uint32_t sale = sale_find(e, q->sale);
-    if (sale == 0 || !suits_sale(e, q, sale) || !resolve_lines(e, q, lines) ||
-        !is_exchange_consistent(e, q) || !is_successor_consistent(e, q)) {
-        return RESULT_INVALID;
+    enum result refusal = check_row(e, q, sale, lines);
+    if (refusal == RESULT_INVALID && engine_order_predates_loss(e, q->id)) {
+        return note_absent(e, q->id); /* The events that would correct the row are lost. */
     }
-    enum result refusal = payment_check_recall(e, q);
     if (refusal != RESULT_OK) {
         return refusal;
     }

@@ -19,7 +19,7 @@
  * Since format 8, the shop can also accept one that came too late. If that fails, nothing changes.
  *
  * Since format 6 a listed payment has a reason for review (enum payment_review) if it may have paid its order after all, because
- * the order, or the ID of the order's payment, is gone.
+ * the order, or the ID of the order's payment, is gone. Since format 9 that includes the losses of PostgreSQL (order_outdated.c).
  *
  * A report is classified by what is known of its payment, then checked (payment_check.c) and applied (payment_settle.c).
  * payment_older.c decides in format 1.
@@ -39,6 +39,7 @@
 #include "engine/payments/payment_refund.h"
 #include "engine/payments/payment_settle.h"
 #include "engine/payments/returnable.h"
+#include "engine/state/status.h"
 #include "proto/record/currency.h"
 #include "proto/record/shard.h"
 
@@ -211,7 +212,7 @@ static enum result refuse_unknown(struct engine *e, const struct intent *in, uin
         list_unmatched(e, in, refunded);
         r->flags |= payment_flags(e, in);
     }
-    return refuse_not_found(r, SUBJECT_ORDER);
+    return refuse_absent_order(e, in->command.payment.order, r);
 }
 
 /* The order as it is; if it cannot take the payment, also the one that replaced it. */
@@ -334,11 +335,11 @@ static enum result pay(struct engine *e, const struct intent *in, uint32_t liste
                          : refuse_unknown(e, in, listed, report.refunded, r);
     case REPORT_RETIMED:
     case REPORT_OVERRULED:
-        return slot != 0 ? check_and_apply(e, in, &report, r) : refuse_not_found(r, SUBJECT_ORDER);
+        return slot != 0 ? check_and_apply(e, in, &report, r) : refuse_absent_order(e, id, r);
     case REPORT_REPEATED:
         return slot != 0
                    ? pay_reply(e, slot, returnable_result(returnable_at(e, listed)->result), r)
-                   : refuse_not_found(r, SUBJECT_ORDER);
+                   : refuse_absent_order(e, id, r);
     case REPORT_APPLIED:
         return confirm_applied(e, &in->command, &report, r);
     case REPORT_SPENT:
@@ -362,6 +363,10 @@ enum result order_pay(struct engine *e, const struct intent *in, struct reply *r
         return result;
     }
     uint8_t why = returnable_at(e, returnable_find(e, in->key))->result;
+    if (is_nothing(c) && engine_order_predates_loss(e, c->payment.order)) {
+        /* A cart that was confirmed with an amount of 0 is not listed, but may have been sold too. */
+        why = returnable_why(e, order_find(e, c->payment.order), c, result);
+    }
     r->flags |= (uint8_t)(returnable_review(why) << REPLY_REVIEW_SHIFT);
     payment_end_hold(e, first_order, c->key);
     if (payment_end_hold(e, c->payment.order, c->key)) {

@@ -4,6 +4,7 @@
 
 #include "engine/orders/gate.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/payments/returnable.h"
 #include "engine/recovery/hold.h"
 #include "engine/refunds/order_refund.h"
@@ -133,6 +134,10 @@ struct payment_outcome payment_check(struct engine *e, uint32_t slot, const stru
     }
     if (refunded > 0 && refunded == c->payment.amount) {
         return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE}; /* the money is gone */
+    }
+    if (o->status == ORDER_EXPIRED && order_may_be_outdated(e, slot)) {
+        /* The lost events may include this very payment, which has taken its units already. */
+        return (struct payment_outcome){.result = RESULT_ORDER_NOT_PAYABLE};
     }
     if (pending) {
         return (struct payment_outcome){.in_time = true, .accepted = true};

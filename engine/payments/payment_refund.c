@@ -84,6 +84,25 @@ int64_t payment_refunded_before(const struct engine *e, const struct intent *in)
 
 /* ---- refunds of orders ---- */
 
+/* The platform cannot confirm that units of an outdated order return to stock, so the order keeps them. */
+static enum result refund_money_only(struct engine *e, uint32_t slot, const struct command *c,
+                                     struct reply *r)
+{
+    *r = e->blank;
+    if (!event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    int64_t amount =
+        order_refund_money(e, slot, c->order_refund.amount, c->scope, c->order_refund.reason);
+    CHECK(amount == c->order_refund.amount);
+    order_reply(order_at(e, slot), r);
+    r->amount = amount;
+    r->refunded_amount = order_more_at(e, slot)->refunded_amount;
+    return RESULT_OK;
+}
+
 /* Gives back what is missing to `total`. */
 static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, struct str reason,
                                 struct reply *r)
@@ -116,7 +135,8 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, 
         return RESULT_OK;
     }
     refund.order_refund.amount = late ? 0 : total - before;
-    return order_refund(e, &refund, r);
+    enum result result = order_refund(e, &refund, r);
+    return result == RESULT_ORDER_OUTDATED ? refund_money_only(e, slot, &refund, r) : result;
 }
 
 enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total, struct reply *r)

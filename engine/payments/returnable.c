@@ -7,6 +7,7 @@
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_extras.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/hand_over.h"
 #include "engine/payments/payment_part.h"
@@ -59,17 +60,26 @@ void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t t
     due_heap_put(&e->returned, slot, (int64_t)p->returned);
 }
 
+/* Whether the order may have a payment whose ID the nodes do not know. */
+static bool may_have_unknown_payment(const struct engine *e, uint32_t order)
+{
+    const struct order *o = order_at(e, order);
+    struct hash128 key = key_of_order(e, order);
+    bool has_money =
+        o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
+    bool lacks_id = has_money && (key.low | key.high) == 0;
+    if (order_may_be_outdated(e, order)) {
+        return lacks_id || o->status == ORDER_EXPIRED;
+    }
+    return lacks_id && order_id_index(o->id) < format_2_since(e);
+}
+
 static enum payment_review find_review(const struct engine *e, uint32_t order,
                                        const struct command *c)
 {
     uint64_t id = c->payment.order;
     if (order != 0) {
-        uint8_t status = order_at(e, order)->status;
-        struct hash128 key = key_of_order(e, order);
-        bool has_money =
-            status == ORDER_PAID || status == ORDER_REFUND_DUE || status == ORDER_REFUNDED;
-        bool unknown = has_money && (key.low | key.high) == 0 &&
-                       order_id_index(id) < format_2_since(e) && payment_fits(e, order, c);
+        bool unknown = may_have_unknown_payment(e, order) && payment_fits(e, order, c);
         return unknown ? REVIEW_PAYMENT_UNKNOWN : REVIEW_NONE;
     }
     if (engine_may_have_lost(e, id)) {

@@ -24,6 +24,7 @@
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_extras.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/orders/order_place.h"
 #include "engine/orders/order_replace.h"
 #include "engine/orders/order_settle.h"
@@ -61,7 +62,8 @@ static enum result check_buyer(const struct engine *e, const struct exchange *x,
     }
     if (e->root->time_ms >= (int64_t)sale_settings_at(e, m->sale)->buyer_exchange_until ||
         sale_is_draft(e, m->sale) || c->order_exchange.user.len > 0 ||
-        c->order_exchange.waive_difference || !c->order_exchange.restock) {
+        c->order_exchange.waive_difference || !c->order_exchange.restock ||
+        c->order_exchange.accept_outdated) {
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
     if (order_details_at(e, x->old)->exchanges_closed != 0) {
@@ -103,6 +105,21 @@ static enum result find_orders(struct engine *e, struct exchange *x, struct repl
         return refuse_exchange(e, x->old, EXCHANGE_NO_UNITS, r);
     }
     return refusal;
+}
+
+/* Every exchange counts, even a hand-over: the new order is not outdated, so its units could return to stock unchecked. */
+static enum result check_outdated(const struct engine *e, const struct exchange *x, struct reply *r)
+{
+    if (!order_needs_confirmation(e, x->old, x->command)) {
+        return RESULT_OK;
+    }
+    CHECK(x->paid); /* An unpaid order never leaves memory. */
+    if (x->by_buyer) {
+        r->detail = EXCHANGE_ORDER_OUTDATED;
+        return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
+    order_reply(order_at(e, x->old), r);
+    return RESULT_ORDER_OUTDATED;
 }
 
 /* A SKU that the order holds keeps its price and needs no offer, unless more of it is wanted. If the sale has changed its
@@ -360,6 +377,7 @@ enum result order_exchange(struct engine *e, const struct command *c, struct rep
     struct exchange x = {.command = c, .by_buyer = command_is_of_user(c)};
     enum result refusal;
     if ((refusal = find_orders(e, &x, r)) != RESULT_OK ||
+        (refusal = check_outdated(e, &x, r)) != RESULT_OK ||
         (refusal = make_request(e, &x, r)) != RESULT_OK ||
         (refusal = check_units(e, &x, r)) != RESULT_OK ||
         (refusal = exchange_check_price(e, &x, r)) != RESULT_OK ||

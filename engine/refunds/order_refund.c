@@ -23,6 +23,7 @@
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/returnable.h"
 #include "engine/refunds/goodwill.h"
@@ -341,6 +342,7 @@ bool order_is_gift(const struct engine *e, uint32_t slot)
 
 void order_give_back(struct engine *e, uint32_t slot, const struct command *c)
 {
+    CHECK(!order_may_be_outdated(e, slot)); /* A recalled order is never a gift. */
     struct order_line left[ORDER_LINES_MAX];
     for (uint32_t i = 0, count = order_lines_left(e, slot, left); i < count; i++) {
         stock_restock(e, order_sale(e, slot), left[i].sku, left[i].quantity);
@@ -396,6 +398,20 @@ static void split_off_missing(const struct engine *e, uint32_t holder, struct pl
     }
 }
 
+/* Units also return to stock if they take the place of missing ones, because the next delivery then goes on sale. */
+static bool returns_units_to_stock(const struct engine *e, const struct command *c,
+                                   const struct plan *p)
+{
+    struct demand d;
+    plan_demand(e, p, &d);
+    for (uint32_t i = 0; i < d.count; i++) {
+        if (c->order_refund.restock || sku_more_at(e, d.item[i].sku)->missing > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum result order_refund(struct engine *e, const struct command *c, struct reply *r)
 {
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
@@ -423,6 +439,10 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     if ((refusal = find_pair(e, slot, &pair, r)) != RESULT_OK ||
         (refusal = plan_refund(e, c, pair, &p, r)) != RESULT_OK) {
         return refusal;
+    }
+    if (paid && order_needs_confirmation(e, pair.units, c) && returns_units_to_stock(e, c, &p)) {
+        order_reply(order_at(e, slot), r);
+        return RESULT_ORDER_OUTDATED;
     }
     uint32_t returnable = payment_to_return(e, slot);
     bool writes_off = paid && !c->order_refund.restock;

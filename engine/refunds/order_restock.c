@@ -14,6 +14,7 @@
 #include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_details.h"
+#include "engine/orders/order_outdated.h"
 #include "engine/orders/order_settle.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/parts.h"
@@ -61,6 +62,10 @@ enum result order_restock(struct engine *e, const struct command *c, uint32_t sl
     struct plan p;
     if ((refusal = plan_refund(e, c, holder, &p, r)) != RESULT_OK) {
         return refusal;
+    }
+    if (order_needs_confirmation(e, pair.units, c)) {
+        order_reply(order_at(e, slot), r);
+        return RESULT_ORDER_OUTDATED;
     }
     if (!event_room_for(e, 3 + 2 * (int64_t)entries)) {
         return RESULT_BACKLOG_FULL;

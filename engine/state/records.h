@@ -82,7 +82,8 @@ struct scalars {
     uint64_t last_strike;     /* the number of the newest strike: see denial.c; since format 8 */
     uint32_t hold;            /* enum hold_reason: see recovery/hold.h; since format 9 */
     uint32_t awaits_withheld; /* 1: see recovery/withheld.h; since format 9 */
-    uint64_t reserved[47];
+    uint64_t outdated_before; /* log index: see order_outdated.c; since format 9 */
+    uint64_t reserved[46];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 

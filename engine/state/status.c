@@ -93,9 +93,19 @@ bool engine_may_have_pruned(const struct engine *e, uint64_t order)
            order_id_shard(order) < e->root->shards;
 }
 
+bool engine_order_predates_loss(const struct engine *e, uint64_t order)
+{
+    return engine_initialized(e) && order != 0 &&
+           order_id_index(order) < scalars_at(e, 0)->outdated_before &&
+           order_id_shard(order) < e->root->shards;
+}
+
 bool engine_may_have_lost(const struct engine *e, uint64_t order)
 {
     uint64_t index = order_id_index(order);
+    if (engine_order_predates_loss(e, order) && !engine_may_have_pruned(e, order)) {
+        return true;
+    }
     return engine_initialized(e) && index > scalars_at(e, 0)->lost_after &&
            index < scalars_at(e, 0)->lost_before && order_id_shard(order) < e->root->shards;
 }

@@ -32,7 +32,10 @@ bool engine_can_set_database(const struct engine *e, bool none);
 bool engine_may_have_forgotten(const struct engine *e, uint64_t order);
 /* An order that is not here is as old as orders that were pruned from PostgreSQL: it may have been one. */
 bool engine_may_have_pruned(const struct engine *e, uint64_t order);
-/* An order that is not here has an id from a time that a restore has lost. Restores are known since format 6. */
+/* The order was placed before PostgreSQL lost events, so its row may be missing or outdated. Since format 9. */
+bool engine_order_predates_loss(const struct engine *e, uint64_t order);
+/* An order that is not here has an id from a time that a restore has lost, or it predates a loss and cannot have been pruned.
+ * Restores are known since format 6. */
 bool engine_may_have_lost(const struct engine *e, uint64_t order);
 /* Whose totals a command needs that is answered RESULT_ARCHIVED with ARCHIVED_USER. Unlike the other functions, this one is
  * for the reply callback of that command, and the texts are valid until the callback returns. */

@@ -204,7 +204,8 @@ struct command {
             uint8_t
                 lines_count; /* as for order_place; 0, with a user: the units that the order holds */
             struct command_line lines[ORDER_LINES_MAX];
-            struct str by; /* as of order_refund */
+            struct str by;        /* as of order_refund */
+            bool accept_outdated; /* likewise */
         } order_exchange;
         struct {
             uint64_t order;
@@ -272,6 +273,8 @@ struct command {
             bool no_money;  /* the lines give back an amount of 0 */
             bool goodwill;  /* since format 8, only with an amount and without lines */
             struct str by;  /* who refunds, for the ledger of stock; empty: the scope tells */
+            /* Since format 9: units may return to stock although the order may be outdated. */
+            bool accept_outdated;
         } order_refund;
         struct {
             struct str name, owner;
@@ -305,6 +308,9 @@ struct command {
         struct {
             uint64_t before_index; /* orders that were placed before this log index; not 0 */
         } orders_prune;
+        struct {
+            uint64_t before_index; /* the lost events are from before this log index; not 0 */
+        } loss_record;
         struct {
             uint8_t action, outcome; /* proto/record/audit.h */
             /* What it was about; empty or 0: nothing of that kind. */

@@ -209,12 +209,28 @@ static void code_order_describe(struct codec *c, struct command *p)
     }
 }
 
+/* The byte had only the first flag before format 9. */
+static void code_exchange_flags(struct codec *c, struct command *p)
+{
+    enum { RESTOCK = 1, ACCEPT_OUTDATED = 2 };
+    uint8_t flags = 0;
+    if (!c->reading) {
+        flags = (p->order_exchange.restock ? RESTOCK : 0) |
+                (p->order_exchange.accept_outdated ? ACCEPT_OUTDATED : 0);
+    }
+    code_u8(c, &flags, 0, RESTOCK | ACCEPT_OUTDATED);
+    if (c->reading) {
+        p->order_exchange.restock = (flags & RESTOCK) != 0;
+        p->order_exchange.accept_outdated = (flags & ACCEPT_OUTDATED) != 0;
+    }
+}
+
 static void code_order_exchange(struct codec *c, struct command *p)
 {
     code_order(c, &p->order_exchange.order);
     code_id_or_none(c, &p->order_exchange.user);
     code_flag(c, &p->order_exchange.waive_difference);
-    code_flag(c, &p->order_exchange.restock);
+    code_exchange_flags(c, p);
     code_lines(c, p->order_exchange.lines, &p->order_exchange.lines_count, 0, WITH_PRICES);
     code_later_prose(c, &p->order_exchange.by, BY_SIZE_MAX);
     code_rule(c, p->order_exchange.lines_count > 0 || p->order_exchange.user.len > 0);
@@ -252,15 +268,17 @@ static void code_refund_amount(struct codec *c, struct command *p)
 /* The byte had only the first flag before format 8. */
 static void code_refund_flags(struct codec *c, struct command *p)
 {
-    enum { RESTOCK = 1, GOODWILL = 2 };
+    enum { RESTOCK = 1, GOODWILL = 2, ACCEPT_OUTDATED = 4 };
     uint8_t flags = 0;
     if (!c->reading) {
         flags = (p->order_refund.restock ? RESTOCK : 0) | (p->order_refund.goodwill ? GOODWILL : 0);
+        flags |= p->order_refund.accept_outdated ? ACCEPT_OUTDATED : 0;
     }
-    code_u8(c, &flags, 0, RESTOCK | GOODWILL);
+    code_u8(c, &flags, 0, RESTOCK | GOODWILL | ACCEPT_OUTDATED);
     if (c->reading) {
         p->order_refund.restock = (flags & RESTOCK) != 0;
         p->order_refund.goodwill = (flags & GOODWILL) != 0;
+        p->order_refund.accept_outdated = (flags & ACCEPT_OUTDATED) != 0;
     }
 }
 
@@ -523,6 +541,9 @@ void command_code_body(struct codec *c, struct command *p)
         return;
     case COMMAND_ORDERS_PRUNE:
         code_u64(c, &p->orders_prune.before_index, 1, UINT64_MAX);
+        return;
+    case COMMAND_LOSS_RECORD:
+        code_u64(c, &p->loss_record.before_index, 1, UINT64_MAX);
         return;
     case COMMAND_NOTE:
         code_u8(c, &p->note.action, 1, UINT8_MAX);

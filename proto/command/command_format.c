@@ -28,6 +28,8 @@ enum checker { BOTH, LEADER };
     TABLE(IS(LIMITS_RAISE),    BOTH,               limits_format(&c->limits_raise)) \
     /*    command                checker format, if it has this */ \
     FIELD(true,                  BOTH,   9, command_has_recovery_fields(c)) \
+    FIELD(IS(ORDER_EXCHANGE),    BOTH,   9, c->order_exchange.accept_outdated) \
+    FIELD(IS(ORDER_REFUND),      BOTH,   9, c->order_refund.accept_outdated) \
     FIELD(IS(PAYMENT_REPORT),    BOTH,   8, c->payment.accept_late) \
     FIELD(IS(ORDER_CANCEL),      BOTH,   8, IS_CART(c->order_cancel)) \
     FIELD(IS(ORDER_EXCHANGE),    BOTH,   8, IS_CART(c->order_exchange)) \

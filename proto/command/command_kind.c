@@ -196,6 +196,9 @@ static const struct {
     [COMMAND_DRAW_STORED] = {.format = 7, .traits = KIND_OF_NODES},
     [COMMAND_HOLD_SET] = {.format = 9, .traits = KIND_OF_NODES},
     [COMMAND_WITHHELD_IMPORT] = {.format = 9, .traits = KIND_OF_NODES},
+    [COMMAND_LOSS_RECORD] = {
+        .action = "persist.record-loss", .format = 9, .senders = OPERATOR,
+        .traits = KIND_REPEATABLE},
     /* clang-format on */
 };
 

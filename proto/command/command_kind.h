@@ -56,8 +56,9 @@ enum command_kind {
     COMMAND_DRAW_STORED = 46,      /* PostgreSQL has the sealed list of a draw */
     COMMAND_HOLD_SET = 47,         /* begins the hold after a rollback, or ends any hold */
     COMMAND_WITHHELD_IMPORT = 48,  /* the withheld units that an older format kept in PostgreSQL */
+    COMMAND_LOSS_RECORD = 49,      /* PostgreSQL has lost events, and an operator accepts that */
 };
-#define COMMAND_KIND_MAX 48
+#define COMMAND_KIND_MAX 49
 
 enum kind_trait {
     KIND_GROWS = 1, /* takes memory and disk: refused while the leader's disk is short of space */

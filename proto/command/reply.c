@@ -8,8 +8,9 @@
 
 const char *reply_subject_name(uint32_t subject)
 {
-    static const char *const names[] = {NULL,          "sku",   "sale",    "order", "lease", "user",
-                                        "eligibility", "order", "payment", "sku",   "order"};
+    static const char *const names[] = {NULL,    "sku",         "sale",  "order",   "lease",
+                                        "user",  "eligibility", "order", "payment", "sku",
+                                        "order", NULL,          NULL,    "order"};
     return subject < ARRAY_COUNT(names) ? names[subject] : NULL;
 }
 
@@ -19,13 +20,14 @@ static const struct {
     const char *code, *advice;
 } reviews[] = {
     [REVIEW_NONE] = {"", ""},
-    [REVIEW_ORDER_LOST] = {"ORDER_LOST", "The order was probably lost in a restore, and this "
-                                         "payment may have paid it." CHECK_FIRST},
+    [REVIEW_ORDER_LOST] = {"ORDER_LOST",
+                           "The order was probably lost in a restore or in a data loss of "
+                           "PostgreSQL, and this payment may have paid it." CHECK_FIRST},
     [REVIEW_ORDER_DELETED] = {"ORDER_DELETED", "Orders of that age have been deleted, and this "
                                                "payment may have paid one." CHECK_FIRST},
     [REVIEW_PAYMENT_UNKNOWN] = {"PAYMENT_UNKNOWN",
-                                "The order was paid under data format 1, which kept no payment "
-                                "IDs, so this may be the same payment." CHECK_FIRST},
+                                "This payment may have paid the order already, under data format 1 "
+                                "or before a data loss of PostgreSQL." CHECK_FIRST},
 };
 
 const char *payment_review_code(enum payment_review review)

@@ -27,6 +27,7 @@ enum reply_subject {
     SUBJECT_PRUNED_ORDER, /* it is as old as orders that were pruned: what is left cannot change */
     SUBJECT_ENTRY,        /* the user does not wait */
     SUBJECT_DRAW,         /* the sale is none */
+    SUBJECT_LOST_ORDER,   /* it predates an accepted loss, and its row is missing or unusable */
 };
 const char *reply_subject_name(uint32_t subject); /* "sku"; NULL: it has no name of its own */
 
@@ -49,7 +50,7 @@ enum { FORBIDDEN_CATALOGUE = 1 };
 enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
 
 /* The detail of RESULT_EXCHANGE_NOT_ALLOWED; 0: the sale does not allow it, or the request is for staff only. */
-enum { EXCHANGE_ORDER_CLOSED = 1, EXCHANGE_ADDS_GIFTS = 2 };
+enum { EXCHANGE_ORDER_CLOSED = 1, EXCHANGE_ADDS_GIFTS = 2, EXCHANGE_ORDER_OUTDATED = 3 };
 
 /* The detail of RESULT_ORDER_NOT_CANCELLABLE; 0: the order's status says why. */
 enum { CANCEL_ORDER_CLOSED = 1 };
@@ -97,9 +98,9 @@ enum has_parts_refusal { HAS_PARTS_NO_STOCK = 1, HAS_PARTS_NO_LINE = 2 };
  * it is refunded. Since format 6. Storage values. */
 enum payment_review {
     REVIEW_NONE = 0,
-    REVIEW_ORDER_LOST = 1,      /* in a restore */
+    REVIEW_ORDER_LOST = 1,      /* in a restore, or with events that PostgreSQL has lost */
     REVIEW_ORDER_DELETED = 2,   /* it was pruned, or forgotten by a cluster without a database */
-    REVIEW_PAYMENT_UNKNOWN = 3, /* the order was paid under format 1, which kept no payment ID */
+    REVIEW_PAYMENT_UNKNOWN = 3, /* the order was paid under format 1, or may be outdated */
 };
 const char *payment_review_code(enum payment_review review);   /* "ORDER_LOST"; "" for none */
 const char *payment_review_advice(enum payment_review review); /* sentences; "" for none */

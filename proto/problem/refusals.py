@@ -148,6 +148,9 @@ REQUEST = (
                          "finished orders from memory to make room for new ones."),
                 "r->detail == SUBJECT_PRUNED_ORDER":
                     Says("Orders of that age have been deleted. Any that remain can be read but not changed."),
+                "r->detail == SUBJECT_LOST_ORDER":
+                    Says("The order was probably lost in a data loss of PostgreSQL. Its row is missing or outdated, so the "
+                         "order cannot be changed."),
                 "r->detail == SUBJECT_ORDER_SKU": Says("The order has no units of the SKU in line {line}.", ctl=SHOW_ORDER),
                 "r->detail == SUBJECT_SKU && r->line != 0":
                     Says("The SKU in line {line} does not exist, or the sale does not offer it.", ctl="holdfastctl sku list"),
@@ -171,7 +174,9 @@ REQUEST = (
                      "or SKU.\n\n"
                      "If `detail` says that the order may have existed, the cluster either "
                      "[has no database](../operations/postgresql.md#a-cluster-without-postgresql) and has removed old orders "
-                     "from memory, or has [deleted orders of that age](../operations/retention.md#delete-old-orders)."),
+                     "from memory, or has [deleted orders of that age](../operations/retention.md#delete-old-orders). "
+                     "If it names a data loss, see [Orders from before the loss]"
+                     "(../operations/postgresql.md#orders-from-before-the-loss)."),
     Problem("METHOD_NOT_ALLOWED", 405, "This resource does not support the method",
             cause="The path exists on this listener but does not support the method.",
             solution="Use a method from the `Allow` header. If `detail` mentions the administration listener, send the "
@@ -481,6 +486,17 @@ STATE = (
             cause="The request refunds more units or money than remain after earlier refunds. Nothing was refunded.",
             solution="Get the order and check `refunded` and `refunded_amount`. Then refund at most what remains, with a new "
                      "key."),
+    Problem("ORDER_OUTDATED", 409, "The order may be outdated",
+            Says("PostgreSQL has lost data since this order was placed, so its units may have been refunded or exchanged "
+                 "already. Nothing was changed.",
+                 "Check your own records. If the order is correct, repeat the request with `accept_outdated`.",
+                 "check your own records; if the order is correct, repeat the command with --accept-outdated"),
+            fields=(ORDER_STATUS,), result=45,
+            cause="The request exchanges an order or returns its units to stock. The order was loaded from PostgreSQL, which "
+                  "has [lost data](../operations/postgresql.md#orders-from-before-the-loss) since the order was placed. If "
+                  "an earlier refund or exchange was lost, the same units would go on sale twice.",
+            solution="Compare the order with your own records and those of your payment platform. If it is correct, repeat "
+                     "the request with `accept_outdated`. You can use the same idempotency key."),
     Problem("TOTAL_BELOW_ZERO", 422, "The discounts exceed what the order costs",
             Says("The order lines and the extras add up to less than zero. Nothing was changed."), fields=MONEY, result=37,
             cause="The order lines and the [extras](routes.md#extras) add up to less than zero. Nothing was changed.",
@@ -512,10 +528,12 @@ STATE = (
     Problem("EXCHANGE_NOT_ALLOWED", 403, "Only the shop can make this exchange",
             Says("Buyers can only exchange units, and only until the sale's `buyer_exchange_until`."),
             cases={"r->detail == EXCHANGE_ORDER_CLOSED": Says("The shop has closed this order to exchanges by its buyer."),
-                   "r->detail == EXCHANGE_ADDS_GIFTS": Says("Only the shop can add free units to this order now.")},
+                   "r->detail == EXCHANGE_ADDS_GIFTS": Says("Only the shop can add free units to this order now."),
+                   "r->detail == EXCHANGE_ORDER_OUTDATED": Says("The shop must check this order before it can be exchanged.")},
             result=41,
             cause="A user requested an [exchange](routes.md#exchange-an-order) in a sale without `buyer_exchange_until` or "
-                  'after that time, or sent `user_id`, `"waive_difference": true` or `"restock": false`. Or the shop has '
+                  'after that time, or sent `user_id`, `"waive_difference": true`, `"restock": false` or '
+                  '`"accept_outdated": true`. Or the order [may be outdated](#order-outdated), or the shop has '
                   "[closed the order to exchanges](../guides/exchanges.md#close-an-order-before-you-ship-it). A user also "
                   "cannot [add free units](../guides/exchanges.md#let-buyers-exchange) unless the sale would give them to a "
                   "new order.",

@@ -202,12 +202,24 @@ static void report_unfit(const struct recall *x)
                  id);
 }
 
+/* Returns the size of the command, or 0 if the row is none that an order can have left. */
+static size_t encode(const struct recall *x, const struct archive_answer *answer,
+                     uint8_t encoded[static COMMAND_SIZE_MAX])
+{
+    struct command c;
+    return make_command(x, answer, &c) ? command_encode(&c, encoded, COMMAND_SIZE_MAX) : 0;
+}
+
 static void propose(struct recall *x, const struct archive_answer *answer)
 {
+    static const struct archive_answer lost = {.outcome = ARCHIVE_ABSENT};
     struct group *g = x->owner->group;
-    struct command c;
     uint8_t encoded[COMMAND_SIZE_MAX];
-    size_t size = make_command(x, answer, &c) ? command_encode(&c, encoded, sizeof encoded) : 0;
+    size_t size = encode(x, answer, encoded);
+    if (size == 0 && !x->of_user && engine_order_predates_loss(g->engine, x->order)) {
+        answer = &lost; /* For example, the row is still unpaid because its payment was lost. */
+        size = encode(x, answer, encoded);
+    }
     if (size == 0) {
         report_unfit(x);
         x->owner->figures.refused_total++;

@@ -69,6 +69,9 @@ static bool recovery_example(unsigned i, struct command *c)
                               T("release"),          .is_repeated = true,
                               .withheld_change = -1, .stock_adjust = {T("A"), T(""), 1, T("")}};
         return true;
+    case 3:
+        *c = (struct command){COMMAND_LOSS_RECORD, T("sys"), .loss_record = {CATALOGUE_FIRST}};
+        return true;
     default:
         return false;
     }

@@ -180,6 +180,13 @@ void make_pruning(struct generator *g, struct command *c)
     }
 }
 
+/* The loss is mostly a recent one, and sometimes from the future. */
+void make_loss(struct generator *g, struct command *c)
+{
+    uint64_t index = one_in(g, 4) ? below(g, (uint32_t)g->index + 3) : g->index;
+    c->loss_record.before_index = 1 + index;
+}
+
 /* The owner mostly renews and releases a lease, sometimes with the token of an earlier grant. */
 void make_lease(struct generator *g, struct command *c)
 {

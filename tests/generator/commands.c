@@ -44,6 +44,7 @@ static const struct {
     [COMMAND_ORDER_RECALL] = {.weight = 20, .make = make_recall},
     [COMMAND_USER_RECALL] = {.weight = 2, .make = make_user_recall},
     [COMMAND_ORDERS_PRUNE] = {.weight = 1, .make = make_pruning},
+    [COMMAND_LOSS_RECORD] = {.weight = 1, .make = make_loss},
     [COMMAND_DIGEST_MARK] = {.weight = 1},
     [COMMAND_LEASE_ACQUIRE] = {.weight = 5, .make = make_lease},
     [COMMAND_LEASE_RENEW] = {.weight = 3, .make = make_lease},

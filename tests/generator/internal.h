@@ -158,6 +158,7 @@ void make_withheld_import(struct generator *g, struct command *c);
 void make_user_recall(struct generator *g, struct command *c);
 void make_recall(struct generator *g, struct command *c);
 void make_pruning(struct generator *g, struct command *c);
+void make_loss(struct generator *g, struct command *c);
 void make_lease(struct generator *g, struct command *c);
 void make_denial(struct generator *g, struct command *c);
 void make_note(struct generator *g, struct command *c);

@@ -211,6 +211,7 @@ void make_refund(struct generator *g, struct command *c)
     c->order_refund.order = o.id;
     c->order_refund.reason = some_prose(g, REASON_SIZE_MAX);
     c->order_refund.by = some_by(g);
+    c->order_refund.accept_outdated = g->format >= 9 && one_in(g, 3);
     if (only_restocks) {
         c->order_refund.lines_count = own_lines(g, &o, c->order_refund.lines);
         c->order_refund.restock = c->order_refund.no_money = true;
@@ -277,6 +278,7 @@ void make_exchange(struct generator *g, struct command *c)
     }
     c->order_exchange.waive_difference = !one_in(g, 3);
     c->order_exchange.restock = !one_in(g, 3);
+    c->order_exchange.accept_outdated = g->format >= 9 && one_in(g, 3);
     if (c->order_exchange.lines_count == 0 || one_in(g, 6)) {
         c->order_exchange.user = some_user(g);
     }

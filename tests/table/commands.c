@@ -206,6 +206,7 @@ static void read_exchange(struct scenario *s, struct command *c)
     c->order_exchange.user = text_option(s, "to");
     c->order_exchange.waive_difference = word_option_number(s, "waive", 0) != 0;
     c->order_exchange.restock = word_option_number(s, "restock", 1) != 0;
+    c->order_exchange.accept_outdated = word_option_number(s, "outdated", 0) != 0;
 }
 
 static void read_order(struct scenario *s, struct command *c)
@@ -242,6 +243,7 @@ static void read_refund(struct scenario *s, struct command *c)
                                c->order_refund.lines_count > 0;
     c->order_refund.restock = word_option_number(s, "restock", 0) != 0;
     c->order_refund.goodwill = word_option_number(s, "goodwill", 0) != 0;
+    c->order_refund.accept_outdated = word_option_number(s, "outdated", 0) != 0;
     c->order_refund.reason = text_option(s, "reason");
     c->order_refund.by = text_option(s, "by");
 }
@@ -286,6 +288,8 @@ static void read_recall(struct scenario *s, struct command *c)
     for (int i = 0; i < s->reads_count; i++) {
         if (strcmp(s->reads[i].name, what) == 0) {
             c->order_recall = s->reads[i].row;
+            c->order_recall.read_index =
+                (uint64_t)word_option_number(s, "read", (int64_t)c->order_recall.read_index);
             return;
         }
     }
@@ -524,6 +528,10 @@ bool scenario_read_command(struct scenario *s, struct command *c)
         uint64_t number = (uint64_t)word_number(s, word_at(s, 1));
         c->orders_prune.before_index =
             word_at(s, 1)[0] == '$' ? order_id_index(number) + 1 : number;
+    } else if (strcmp(verb, "loss") == 0) {
+        c->kind = COMMAND_LOSS_RECORD;
+        c->loss_record.before_index =
+            (uint64_t)word_option_number(s, "before", (int64_t)s->index + 1);
     } else if (strcmp(verb, "recall-user") == 0) {
         c->kind = COMMAND_USER_RECALL;
         c->user_recall = scenario_read_user(s, str_from(word_at(s, 1)), str_from(word_at(s, 2)));

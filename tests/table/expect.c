@@ -68,7 +68,7 @@ static bool reply_detail(const struct reply *r, char out[static VALUE_SIZE])
 {
     static const char *const subjects[] = {
         "none",      "sku",     "sale",      "order",  "lease", "user", "eligibility",
-        "forgotten", "payment", "order_sku", "pruned", "entry", "draw"};
+        "forgotten", "payment", "order_sku", "pruned", "entry", "draw", "lost"};
     switch (r->result) {
     case RESULT_NOT_FOUND:
         return str_copy(out, VALUE_SIZE, str_from(subjects[r->detail]));

@@ -235,7 +235,8 @@ ORDERS = {
         `PATCH /v1/orders/{order}`. Responses omit it while it is false.
         """,
         problems="NOT_FOUND (order); for users FORBIDDEN, EXCHANGE_NOT_ALLOWED and SALE_PAUSED; PAYMENT_PENDING, "
-                 "ORDER_NOT_EXCHANGEABLE (status, no units), NOT_FOUND (SKU), ORDER_NOT_EXCHANGEABLE (no change), "
+                 "ORDER_NOT_EXCHANGEABLE (status, no units), ORDER_OUTDATED, NOT_FOUND (SKU), "
+                 "ORDER_NOT_EXCHANGEABLE (no change), "
                  "EXCHANGE_NOT_ALLOWED (free units), DENYLISTED "
                  "(a user who asks, or the new owner), QUANTITY_LIMIT, ORDER_LIMIT_REACHED, SOLD_OUT, PRICE_DIFFERS, "
                  "BACKLOG_FULL, CAPACITY"),
@@ -267,7 +268,8 @@ ORDERS = {
           excludes money that was already [refunded on the payment platform](../guides/refunds.md#refunds-at-the-platform).
         """,
         problems="IDEMPOTENCY_KEY_MISSING (with `lines` or `amount`), NOT_FOUND (order), ORDER_NOT_REFUNDABLE, "
-                 "REFUND_TOO_LARGE (money), NOT_FOUND (SKU not in the order), REFUND_TOO_LARGE (units), BACKLOG_FULL",
+                 "REFUND_TOO_LARGE (money), NOT_FOUND (SKU not in the order), REFUND_TOO_LARGE (units), ORDER_OUTDATED, "
+                 "BACKLOG_FULL",
         example=r"""
         ```sh
         curl -X POST -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Idempotency-Key: return-4711' \

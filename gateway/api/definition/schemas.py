@@ -263,6 +263,8 @@ PAYMENT_EVENT: Fields = {
                     type=["string", "null"]),
 }
 PAYMENT_STATE = one_of("to_return", "returned")
+ACCEPT_OUTDATED = field(FLAG, "confirms that the order is correct although PostgreSQL has lost data since it was placed; "
+                              "send it only after the problem ORDER_OUTDATED", default=False)
 REVIEW: Fields = {"review_reason": field(TEXT, "why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or "
                                          "PAYMENT_UNKNOWN; do not refund such a payment automatically")}
 
@@ -515,6 +517,7 @@ SCHEMAS: dict[str, Schema] = {
                                   "accepts units that cost more than those of a paid order, without a charge", default=False),
         "restock": field(FLAG,
                          "the returned units of a paid order go back on sale; with `false`, they leave the stock", default=True),
+        "accept_outdated": ACCEPT_OUTDATED,
     }, "send `lines`, `user_id` or both") |
     {"if": {"required": ["lines"]}, "else": {"required": ["user_id"]}},  # generators make `unknown` of an anyOf here
     "OrderExchanged": record({
@@ -539,6 +542,7 @@ SCHEMAS: dict[str, Schema] = {
         "restock": field(FLAG, "puts the refunded units back on sale; with `amount`, it needs `lines`", default=False),
         "goodwill": field(FLAG, "the refund is not deducted from a later return or exchange, as long as enough of the payment "
                                 "remains. It needs `amount`, and cannot have `lines`", default=False),
+        "accept_outdated": ACCEPT_OUTDATED,
         "reason": REASON,
     }),
     "OrderRefunded": record({

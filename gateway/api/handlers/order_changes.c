@@ -126,6 +126,7 @@ void orders_exchange(struct exchange *x)
     json_read_user(&f, "user_id", false, &c.order_exchange.user);
     json_read_bool(&f, "waive_difference", false, &c.order_exchange.waive_difference);
     json_read_bool(&f, "restock", false, &c.order_exchange.restock);
+    json_read_bool(&f, "accept_outdated", false, &c.order_exchange.accept_outdated);
     json_read_end(&f);
     if (c.order_exchange.lines_count == 0 && c.order_exchange.user.len == 0) {
         json_fault_set(
@@ -282,6 +283,7 @@ static void read_refund(struct json_fields *f, struct command *c)
     c->order_refund.no_money = has_amount && c->order_refund.amount == 0;
     json_read_bool(f, "restock", false, &c->order_refund.restock);
     json_read_bool(f, "goodwill", false, &c->order_refund.goodwill);
+    json_read_bool(f, "accept_outdated", false, &c->order_refund.accept_outdated);
     json_read_text(f, "reason", false, REASON_SIZE_MAX, &c->order_refund.reason);
     json_read_end(f);
     if (has_amount && !has_lines && c->order_refund.restock) {
@@ -302,7 +304,8 @@ void orders_refund(struct exchange *x)
     if (!body_is_good(x, &f)) {
         return;
     }
-    if (command_format(&c) > 1 && x->key.len == 0) {
+    bool is_partial = c.order_refund.lines_count > 0 || c.order_refund.amount > 0;
+    if (is_partial && x->key.len == 0) {
         problem_send(x, PROBLEM_IDEMPOTENCY_KEY_MISSING, "header:Idempotency-Key",
                      "A partial refund requires an Idempotency-Key, because a retry without one "
                      "would refund again.");

@@ -38,6 +38,9 @@ static struct payment_state state_of_refused(const struct command *c, const stru
                   "the cart, and refund any money that you took for it."
                 : "Do not ship the cart, and refund any money that you took for it."};
     }
+    if (c->payment.amount == 0 && reply_review(r) != REVIEW_NONE) {
+        return (struct payment_state){"not_recorded", payment_review_advice(reply_review(r))};
+    }
     if (c->payment.amount == 0 && r->result != RESULT_OK) {
         return (struct payment_state){"not_recorded", "There is no money to refund."};
     }
@@ -62,7 +65,8 @@ static const char *cause_of(const struct reply *r)
     }
     switch ((int)r->result) {
     case RESULT_NOT_FOUND:
-        return "No order has this ID.";
+        return r->detail == SUBJECT_LOST_ORDER ? "The order cannot be loaded."
+                                               : "No order has this ID.";
     case RESULT_AMOUNT_MISMATCH:
         return "The order costs `amount` in `currency`, and the payment differs.";
     case RESULT_IDEMPOTENCY_KEY_REUSED:

@@ -101,7 +101,8 @@ static const char *explain_gone_order(const Holdfast__Response *r)
 {
     const struct reply forgotten = {.result = RESULT_NOT_FOUND, .detail = SUBJECT_FORGOTTEN_ORDER};
     if (r->may_be_lost) {
-        return "The order was not found. By its ID, it was probably lost in a restore.";
+        return "The order was not found. By its ID, it was probably lost in a restore or in a "
+               "data loss of PostgreSQL.";
     }
     return r->may_be_pruned ? "The order was not found. It may have existed, but orders of that "
                               "age have been deleted."

@@ -66,6 +66,7 @@ static const uint8_t weights[GENERATOR_WEIGHTS] = {
     [COMMAND_CREDENTIAL_REVOKE] = 2,
     [COMMAND_AUTHOR_ERASE] = 2,
     [COMMAND_ORDERS_PRUNE] = 2,
+    [COMMAND_LOSS_RECORD] = 1,
     [STORY_RESALE] = 3,
     [STORY_WAIT_FOR_TWO] = 8,
 };

@@ -343,7 +343,7 @@ struct model {
     bool is_on_hold, began_on_hold; /* now; when this batch began */
     bool awaits_withheld;
     uint64_t forgotten; /* orders that left since */
-    uint64_t pruned_before;
+    uint64_t pruned_before, outdated_before;
     uint64_t additions;               /* of stock, since format 7 */
     uint64_t lost_after, lost_before; /* the indexes around all restores */
     struct model_slots order_slots, user_slots, member_slots, answer_slots, lease_slots;

@@ -21,13 +21,41 @@ static bool is_forgotten(const struct model *m, uint64_t order)
     return m->no_database && m->forgotten > 0 && can_exist(m, order);
 }
 
+bool model_predates_loss(const struct model *m, uint64_t id)
+{
+    return id != 0 && order_id_index(id) < m->outdated_before && can_exist(m, id);
+}
+
+bool model_row_is_suspect(const struct model *m, const struct model_order *o)
+{
+    return o->evictable_since != 0 && model_predates_loss(m, o->id);
+}
+
+enum result model_refuse_outdated(struct model *m, const struct model_order *o, struct reply *r)
+{
+    m->reached[PATH_ORDER_OUTDATED]++;
+    model_order_reply(o, r);
+    return RESULT_ORDER_OUTDATED;
+}
+
+static bool is_lost_by_database(const struct model *m, uint64_t id)
+{
+    return model_predates_loss(m, id) && !is_pruned(m, id);
+}
+
+enum result model_absent_order(const struct model *m, uint64_t id, struct reply *r)
+{
+    return model_not_found(r, is_lost_by_database(m, id) ? SUBJECT_LOST_ORDER : SUBJECT_ORDER);
+}
+
 enum payment_review model_review_of_unknown(struct model *m, uint64_t id)
 {
     if (m->format < 6 || id == 0) {
         return REVIEW_NONE;
     }
     uint64_t index = order_id_index(id);
-    if (m->lost_after < index && index < m->lost_before && can_exist(m, id)) {
+    if (is_lost_by_database(m, id) ||
+        (m->lost_after < index && index < m->lost_before && can_exist(m, id))) {
         m->reached[PATH_REVIEW_LOST]++;
         return REVIEW_ORDER_LOST;
     }
@@ -51,7 +79,7 @@ enum result model_unknown_late_order(struct model *m, uint64_t id, struct reply 
     }
     if (m->format < 2 || m->no_database || m->events_first == 1 || !can_exist(m, id) ||
         model_note_of(m, id)->absent == id) {
-        return model_not_found(r, SUBJECT_ORDER);
+        return model_absent_order(m, id, r);
     }
     r->order = id;
     return RESULT_ARCHIVED;
@@ -190,6 +218,16 @@ enum result model_database_set(struct model *m, const struct command *c)
     for (int i = 0; none && m->format >= 7 && i < m->sales_count; i++) {
         model_unpark(m, i);
     }
+    return RESULT_OK;
+}
+
+enum result model_loss_record(struct model *m, const struct command *c)
+{
+    uint64_t before = c->loss_record.before_index;
+    if (m->no_database || before > m->index) {
+        return RESULT_INVALID;
+    }
+    m->outdated_before = before > m->outdated_before ? before : m->outdated_before;
     return RESULT_OK;
 }
 

@@ -205,6 +205,8 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
         return model_user_recall(m, c, r);
     case COMMAND_DATABASE_SET:
         return model_database_set(m, c);
+    case COMMAND_LOSS_RECORD:
+        return model_loss_record(m, c);
     case COMMAND_ORDERS_PRUNE:
         return model_orders_prune(m, c);
     case COMMAND_LINE_ENTER:
@@ -559,7 +561,8 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
         recall_before_conflict(m, c, archived, r);
         return true;
     }
-    bool leaves_key_free = r->result == RESULT_INVALID && r->detail != 0;
+    bool leaves_key_free =
+        (r->result == RESULT_INVALID && r->detail != 0) || r->result == RESULT_ORDER_OUTDATED;
     if (!keyed || leaves_key_free || r->result == RESULT_BACKLOG_FULL ||
         r->result == RESULT_CAPACITY || r->result == RESULT_ARCHIVED ||
         r->result == RESULT_CLAIM_REQUIRED ||

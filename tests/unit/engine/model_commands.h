@@ -163,6 +163,13 @@ enum result model_user_recall(struct model *m, const struct command *c, struct r
 enum result model_order_recall(struct model *m, const struct command *c, struct reply *r);
 enum result model_database_set(struct model *m, const struct command *c);
 enum result model_orders_prune(struct model *m, const struct command *c);
+enum result model_loss_record(struct model *m, const struct command *c);
+/* Whether the order was placed before an accepted loss; and whether it has also been recalled. */
+bool model_predates_loss(const struct model *m, uint64_t id);
+bool model_row_is_suspect(const struct model *m, const struct model_order *o);
+enum result model_refuse_outdated(struct model *m, const struct model_order *o, struct reply *r);
+/* The refusal of an order that PostgreSQL does not have either. */
+enum result model_absent_order(const struct model *m, uint64_t id, struct reply *r);
 /* model_locks.c */
 enum result model_lease(struct model *m, const struct command *c, struct reply *r);
 /* ---- model_audit.c ---- */

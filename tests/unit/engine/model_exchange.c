@@ -50,7 +50,7 @@ static enum result check_buyer(const struct model *m, const struct exchange *x, 
         return RESULT_FORBIDDEN;
     }
     bool only_lines = c->order_exchange.user.len == 0 && !c->order_exchange.waive_difference &&
-                      c->order_exchange.restock;
+                      c->order_exchange.restock && !c->order_exchange.accept_outdated;
     if (m->time >= d->buyer_exchange_until || d->draft || !only_lines) {
         return RESULT_EXCHANGE_NOT_ALLOWED;
     }
@@ -548,6 +548,19 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     m->reached[PATH_EXCHANGE_NO_RESTOCK] += gone->count > 0;
 }
 
+static enum result check_outdated(struct model *m, const struct exchange *x, struct reply *r)
+{
+    const struct model_order *old = &m->orders[x->old];
+    if (!model_row_is_suspect(m, old) || x->command->order_exchange.accept_outdated) {
+        return RESULT_OK;
+    }
+    if (!x->by_buyer) {
+        return model_refuse_outdated(m, old, r);
+    }
+    r->detail = EXCHANGE_ORDER_OUTDATED;
+    return RESULT_EXCHANGE_NOT_ALLOWED;
+}
+
 enum result model_order_exchange(struct model *m, const struct command *c, struct reply *r)
 {
     if (c->key.len == 0) {
@@ -564,6 +577,7 @@ enum result model_order_exchange(struct model *m, const struct command *c, struc
                          .paid = m->orders[old].status == ORDER_PAID};
     enum result refusal = x.by_buyer ? check_buyer(m, &x, r) : RESULT_OK;
     if (refusal != RESULT_OK || (refusal = check_old_order(m, &x, r)) != RESULT_OK ||
+        (refusal = check_outdated(m, &x, r)) != RESULT_OK ||
         (refusal = describe_next(m, &x, r)) != RESULT_OK ||
         (refusal = check_user(m, &x, r)) != RESULT_OK) {
         return refusal;

@@ -29,6 +29,7 @@
     X(REVIEW_LOST, "review: lost")                                                                 \
     X(REVIEW_DELETED, "review: deleted")                                                           \
     X(REVIEW_UNKNOWN, "review: unknown payment")                                                   \
+    X(ORDER_OUTDATED, "order: outdated")                                                           \
     X(EXCHANGE_UNPAID, "exchange: unpaid")                                                         \
     X(EXCHANGE_BY_BUYER, "exchange: by buyer")                                                     \
     X(EXCHANGE_HANDED_OVER, "exchange: hand-over")                                                 \

@@ -132,7 +132,19 @@ static enum result refund_order(struct model *m, int order, int64_t total, struc
     c.order_refund.amount = o->status == ORDER_PAID ? total - o->refunded : 0;
     c.order_refund.reason = reason;
     c.order_refund.by = platform;
+    const struct reply before = *r;
     enum result result = model_order_refund(m, &c, r);
+    if (result == RESULT_ORDER_OUTDATED) { /* only the money goes back */
+        *r = before;
+        if (!model_room_beside_margin(m, 1)) {
+            return RESULT_BACKLOG_FULL;
+        }
+        int64_t amount = model_refund_money(m, order, c.order_refund.amount, &c, reason);
+        model_order_reply(o, r);
+        r->amount = amount;
+        r->refunded_amount = total;
+        result = RESULT_OK;
+    }
     sign_events(m, events);
     return result;
 }

@@ -492,7 +492,7 @@ static enum result pay_no_order(struct model *m, const struct command *c, int kn
                                 struct reply *r)
 {
     if (m->format < 2) {
-        return model_not_found(r, SUBJECT_ORDER);
+        return model_absent_order(m, c->payment.order, r);
     }
     bool nothing = model_is_no_money(m, c);
     int64_t refunded = model_refunded_before(m, c);
@@ -506,11 +506,11 @@ static enum result pay_no_order(struct model *m, const struct command *c, int kn
         return_correct(m, known, 0);
     }
     if (nothing) {
-        return model_not_found(r, SUBJECT_ORDER);
+        return model_absent_order(m, c->payment.order, r);
     }
     list_unmatched(m, c, refunded);
     r->flags |= model_payment_flags(m, c);
-    return model_not_found(r, SUBJECT_ORDER);
+    return model_absent_order(m, c->payment.order, r);
 }
 
 /* Why the order cannot take the payment, and which order could instead. */
@@ -538,6 +538,9 @@ static bool lacks_payment_id(const struct model *m, const struct model_order *o)
 {
     bool has_money =
         o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
+    if (model_row_is_suspect(m, o)) {
+        return o->status == ORDER_EXPIRED || (has_money && o->payment.ptr == NULL);
+    }
     return has_money && o->payment.ptr == NULL && order_id_index(o->id) < m->raised;
 }
 
@@ -565,7 +568,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     if (known >= 0 && !spent && (!corrected || (timed_anew && order < 0)) &&
         same_report(m, &m->returns[known], c)) { /* its answer was forgotten */
         return order >= 0 ? pay_reply(m, &m->orders[order], m->returns[known].why, r)
-                          : model_not_found(r, SUBJECT_ORDER);
+                          : model_absent_order(m, c->payment.order, r);
     }
     if (order < 0) {
         return pay_no_order(m, c, known, r);
@@ -605,6 +608,9 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     enum result refusal = !pending && !expired ? RESULT_ORDER_NOT_PAYABLE
                           : !matches           ? RESULT_AMOUNT_MISMATCH
                                                : RESULT_OK;
+    if (refusal == RESULT_OK && o->status == ORDER_EXPIRED && model_row_is_suspect(m, o)) {
+        refusal = RESULT_ORDER_NOT_PAYABLE;
+    }
     const struct model_order *first = o;
     for (int i = 0, at; i < 15 && (at = model_find_order(m, first->replaces)) >= 0; i++) {
         first = &m->orders[at];
@@ -737,6 +743,17 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
     int listed = find_return(m, c->key);
     if (listed >= 0) {
         r->flags |= (uint8_t)(m->returns[listed].review << REPLY_REVIEW_SHIFT);
+    }
+    if (model_is_no_money(m, c) && model_predates_loss(m, c->payment.order)) {
+        int order = model_find_order(m, c->payment.order);
+        enum payment_review review = REVIEW_NONE;
+        if (result == RESULT_NOT_FOUND) {
+            review = model_review_of_unknown(m, c->payment.order);
+        } else if (result == RESULT_ORDER_NOT_PAYABLE && lacks_payment_id(m, &m->orders[order]) &&
+                   model_payment_fits(m, &m->orders[order], c)) {
+            review = REVIEW_PAYMENT_UNKNOWN;
+        }
+        r->flags |= (uint8_t)(review << REPLY_REVIEW_SHIFT);
     }
     model_end_hold(m, first_order, c->key);
     if (model_end_hold(m, c->payment.order, c->key)) {

@@ -260,6 +260,18 @@ static void settle_return(struct model *m, int payment, const struct command *c)
 
 static enum result restock(struct model *m, int order, const struct command *c, struct reply *r);
 
+/* Whether the refund restocks a unit, or writes one off while another is missing. */
+static bool frees_units(const struct model *m, const struct model_order *o, const struct plan *p,
+                        const struct command *c)
+{
+    bool frees = c->order_refund.restock && plan_units(p) > 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        struct model_units counted = {0};
+        frees = frees || units_missing(m, o->lines[i].sku, p->units[i], &counted) > 0;
+    }
+    return frees;
+}
+
 enum result model_order_refund(struct model *m, const struct command *c, struct reply *r)
 {
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
@@ -292,6 +304,10 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
     }
     int due = model_return_of(m, order);
     const struct model_order *holder = &m->orders[pair.units];
+    if (holder->status == ORDER_PAID && model_row_is_suspect(m, holder) &&
+        !c->order_refund.accept_outdated && frees_units(m, holder, &p, c)) {
+        return model_refuse_outdated(m, o, r);
+    }
     struct plan missing = {0};
     struct model_units counted = {0};
     bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;
@@ -430,6 +446,9 @@ static enum result restock(struct model *m, int order, const struct command *c, 
     struct plan named = {0};
     if ((refusal = refund_lines(m, c, &reopened, named.units, r)) != RESULT_OK) {
         return refusal;
+    }
+    if (model_row_is_suspect(m, holder) && !c->order_refund.accept_outdated) {
+        return model_refuse_outdated(m, &m->orders[order], r);
     }
     if (!model_room_beside_margin(m, 3 + 2 * entries)) {
         return RESULT_BACKLOG_FULL;

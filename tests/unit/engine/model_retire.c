@@ -185,6 +185,9 @@ static void forget_order(struct model *m, int order)
     if (o->keyless) {
         model_note_of(m, o->id)->left = m->index;
     }
+    for (int i = 0; o->status == ORDER_PAID && model_row_is_suspect(m, o) && i < MODEL_NOTES; i++) {
+        m->notes[i].absent = 0;
+    }
     model_slot_give(&m->order_slots, o->slot);
     for (int i = 0; i < m->answers_count; i++) {
         if (m->answers[i].order == order) {

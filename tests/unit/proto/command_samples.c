@@ -240,6 +240,9 @@ struct command command_sample(enum command_kind kind)
         c.author_erase.pseudonym = STR_LITERAL("erased-1");
         c.author_erase.as = PERSON_STAFF | PERSON_BUYER;
         break;
+    case COMMAND_LOSS_RECORD:
+        c.loss_record.before_index = 4711;
+        break;
     case COMMAND_ORDERS_PRUNE:
         c.orders_prune.before_index = 4711;
         break;

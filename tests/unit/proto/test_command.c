@@ -519,6 +519,7 @@ static void test_out_of_range(void **state)
     REFUSED(COMMAND_WITHHELD_IMPORT, c.withheld_import.sku = STR_LITERAL(""));
     REFUSED(COMMAND_STOCK_ADJUST, c.withheld_change = STOCK_MAX + 1);
     REFUSED(COMMAND_STOCK_WRITE_OFF, c.withheld_change = 1);
+    REFUSED(COMMAND_LOSS_RECORD, c.loss_record.before_index = 0);
     REFUSED(COMMAND_DRAW_STORED, c.draw_stored.sale = STR_LITERAL(""));
     REFUSED(COMMAND_SALE_DRAW, c.sale_draw.value = STR_LITERAL(""));
     REFUSED(COMMAND_SALE_DRAW, c.sale_draw.value = id_sample('v', DRAW_TEXT_SIZE_MAX + 1));

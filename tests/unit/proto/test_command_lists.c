@@ -256,6 +256,10 @@ static void test_exchange(void **state)
         assert_int_equal(got->order_exchange.waive_difference, (with & 1) != 0);
         assert_int_equal(got->order_exchange.restock, (with & 2) != 0);
     }
+    assert_false(round_trip(&c)->order_exchange.accept_outdated);
+    c.order_exchange.accept_outdated = true;
+    assert_true(round_trip(&c)->order_exchange.accept_outdated);
+    assert_int_equal(command_format(&c), 9);
     REFUSED(c, x.order_exchange.user = T("")); /* neither lines nor a user */
     c = command_sample(COMMAND_ORDER_EXCHANGE);
     REFUSED(c, x.order_exchange.order = 0);

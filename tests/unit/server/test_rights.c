@@ -74,6 +74,7 @@ static const struct row commands[] = {
     {"nag.m.s..s", COMMAND_ORDER_REFERENCE},
     {"na..mw....", COMMAND_STOCK_WRITE_OFF},
     {"na.o......", COMMAND_ORDERS_PRUNE},
+    {"na.o......", COMMAND_LOSS_RECORD},
     {"na..m.....", COMMAND_SALE_CLEAR},
     {"nag......s", COMMAND_LINE_ENTER},
     {"nag...s..s", COMMAND_LINE_LEAVE},

@@ -98,7 +98,8 @@ static const char *const warnings[][WARNINGS_MAX] = {
            "orders that were placed before the raise keep their exemption from strikes, and their "
            "version"},
     [8] = {"orders that were loaded from PostgreSQL before the raise make no room for new ones"},
-    [9] = {NULL},
+    [9] = {"if you have ever accepted a loss of PostgreSQL, run 'holdfastctl persist accept-loss' "
+           "again, so that the cluster records it"},
 };
 _Static_assert(ARRAY_COUNT(warnings) == FORMAT_NEWEST + 1, "one row for each format");
 

@@ -142,6 +142,9 @@ void ctl_refused(struct ctl *ctl, const struct reply *r, const struct command *c
     ctl_print_refusal(ctl, r);
     put_fields(&fields, r, c);
     ctl_say("refused: %s%s: %s", info->code, text_cstring(&fields), why);
+    if (reply_review(r) != REVIEW_NONE) {
+        ctl_say("%s", payment_review_advice(reply_review(r)));
+    }
     if (known != NULL || says.next != NULL) {
         hint(ctl, known != NULL ? known : problem_fill(r, says.next, next));
     }

@@ -564,8 +564,10 @@ static void say_not_found(const struct ctl *ctl)
     char list[64];
     const char *path = ctl->arguments.command->path;
     int len = (int)strcspn(path, " ");
-    ctl_say("not found%s",
-            ctl->order_is_lost ? ": by its id, the order was probably lost in a restore" : "");
+    ctl_say("not found%s", ctl->order_is_lost
+                               ? ": by its id, the order was probably lost in a restore or in a "
+                                 "data loss of PostgreSQL"
+                               : "");
     snprintf(list, sizeof list, "%.*s list", len, path);
     if (ctl_find_command(list) != NULL) {
         ctl_hint("holdfastctl %s", list);

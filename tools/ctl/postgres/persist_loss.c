@@ -1,8 +1,9 @@
 /* persist accept-loss: PostgreSQL has lost events that no node has any more, and writing is to go on all the same.
  *
  * Happy path: the leader says from which event on it can write again → each server's watermarks say how far it is; the
- * events in between are lost → a person confirms that → the watermarks pass over them → the leader writes from its oldest
- * event on → once it has caught up, what is in its memory and not in PostgreSQL gets rows (persist_rewrite.c).
+ * events in between are lost → a person confirms that → the cluster records the loss (loss_record.c) → the watermarks pass
+ * over the events → the leader writes from its oldest event on → once it has caught up, what is in its memory and not in
+ * PostgreSQL gets rows (persist_rewrite.c).
  *
  * A server may have lost whole shards, with the move that brought them: they begin anew there, and then are behind like any
  * other (lost_shards.c).
@@ -16,8 +17,11 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "net/client/backup_health.h"
 #include "net/client/cluster_health.h"
+#include "tools/ctl/cluster/survey.h"
 #include "tools/ctl/core/note.h"
+#include "tools/ctl/postgres/loss_record.h"
 #include "tools/ctl/postgres/lost_shards.h"
 #include "tools/ctl/postgres/persist_rewrite.h"
 
@@ -124,6 +128,19 @@ static enum ctl_exit pass_over(struct ctl *ctl, struct ctl_servers *s,
     return CTL_OK;
 }
 
+/* The leader can load outdated rows as soon as the watermarks have moved, so the cluster learns of the loss first. */
+static enum ctl_exit give_up_events(struct ctl *ctl, struct ctl_servers *s,
+                                    const struct rewrite_leader *l, struct loss *loss)
+{
+    struct loss further = {.told = true};
+    enum ctl_exit rv = pass_over(ctl, s, l, true, &further);
+    if (rv != CTL_OK || further.last == 0) {
+        return rv;
+    }
+    rv = loss_record_latest(ctl, l);
+    return rv == CTL_OK ? pass_over(ctl, s, l, false, loss) : rv;
+}
+
 /* Whether the databases have every event before `next`. They are asked themselves: the leader may not know yet that one has
  * lost some. */
 static bool is_written(const struct ctl_servers *s, uint64_t next)
@@ -147,7 +164,7 @@ static enum ctl_exit wait_written(struct ctl *ctl, struct ctl_servers *s, struct
         enum ctl_exit rv = rewrite_ask_leader(ctl, &l);
         next = next == 0 ? l.events_next : next;
         if (rv == CTL_OK && !l.connected) {
-            rv = pass_over(ctl, s, &l, false, loss);
+            rv = give_up_events(ctl, s, &l, loss);
         }
         if (rv != CTL_OK || (l.connected && l.events_first >= next && is_written(s, next))) {
             return rv;
@@ -219,6 +236,43 @@ static enum ctl_exit mark_sinks_suspect(const struct ctl_servers *s)
     return CTL_OK;
 }
 
+/* A continuous backup has the events that this command would give up. */
+static enum ctl_exit name_backup(struct ctl *ctl)
+{
+    struct survey survey;
+    enum ctl_exit rv = survey_take(ctl, &survey);
+    const struct backup_health backup = backup_health_of(&survey.view);
+    if (rv == CTL_OK && backup.report != NULL) {
+        ctl_say("this cluster has a continuous backup (state: %s). Rebuild PostgreSQL from it "
+                "instead of accepting a loss",
+                backup.state);
+        ctl_hint(
+            "stop the services, then: holdfastctl backup restore /var/lib/holdfast-backup "
+            "unused.snapshot (docs/operations/backup-and-restore.md, Restore only PostgreSQL)");
+    }
+    survey_close(&survey);
+    return rv;
+}
+
+/* Reports the better way first, and then what accepting the loss would mean. */
+static enum ctl_exit explain_loss(struct ctl *ctl, struct ctl_servers *s,
+                                  const struct rewrite_leader *l, bool has_lost_shards,
+                                  struct loss *loss)
+{
+    struct loss found = {.told = true};
+    enum ctl_exit rv = pass_over(ctl, s, l, true, &found);
+    if (rv != CTL_OK || (found.last == 0 && !has_lost_shards)) {
+        *loss = found;
+        return rv;
+    }
+    rv = name_backup(ctl);
+    rv = rv == CTL_OK ? pass_over(ctl, s, l, true, loss) : rv;
+    if (rv == CTL_OK) {
+        loss_warn_if_unprotected(l);
+    }
+    return rv;
+}
+
 static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
 {
     bool dry = ctl_given(ctl, "dry-run");
@@ -230,7 +284,7 @@ static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
     rv = rv == CTL_OK ? lost_shards_find(ctl, s, &shards) : rv;
     rv = rv == CTL_OK && shards.count == 0 ? servers_check_all(ctl, s) : rv;
     rv = rv == CTL_OK ? rewrite_ask_leader(ctl, &l) : rv;
-    rv = rv == CTL_OK ? pass_over(ctl, s, &l, true, &loss) : rv;
+    rv = rv == CTL_OK ? explain_loss(ctl, s, &l, shards.count > 0, &loss) : rv;
     if (rv == CTL_OK && !dry && (loss.last > 0 || shards.count > 0)) {
         rv = ctl_confirm(
             ctl, "loss",
@@ -247,8 +301,14 @@ static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
         (void)ctl_note(ctl, rv == CTL_OK ? CTL_OK : CTL_UNKNOWN, AUDIT_PERSIST_ACCEPT_LOSS, "",
                        "events %lld to %lld", (long long)loss.first, (long long)loss.last);
     }
+    if (rv == CTL_OK && !dry && loss.last == 0) {
+        rv = loss_record_earlier(ctl, s, &l);
+    }
     if (rv == CTL_OK) {
         print(ctl, &loss, &written, !dry);
+    }
+    if (rv == CTL_OK && !dry && loss.last > 0 && loss_can_be_recorded(&l)) {
+        ctl_say("the loss is recorded: " LOSS_CONSEQUENCE);
     }
     return rv;
 }

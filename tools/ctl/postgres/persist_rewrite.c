@@ -13,6 +13,17 @@
 #include "proto/record/records.h"
 #include "proto/record/shard.h"
 
+static enum ctl_exit read_format(struct ctl *ctl, uint32_t *format)
+{
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_ask(ctl, ASK(NODE_STATUS, NULL, CLIENT_TARGET_LEADER), &response);
+    if (rv == CTL_OK) {
+        *format = response->node_status->format;
+        ctl_free(response);
+    }
+    return rv;
+}
+
 enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
 {
     Holdfast__Response *response;
@@ -31,6 +42,7 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
         rv = CTL_REFUSED;
     } else {
         l->connected = s->connected;
+        l->index = response->index;
         l->events_first = s->events_first;
         l->events_oldest = s->events_oldest != 0 ? s->events_oldest : s->events_first;
         l->events_next = s->events_next;
@@ -42,7 +54,7 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
         }
     }
     ctl_free(response);
-    return rv;
+    return rv == CTL_OK ? read_format(ctl, &l->format) : rv;
 }
 
 /* ---- what the leader has in memory, with the names of the columns ---- */

@@ -12,6 +12,8 @@
 /* What the leader says of its events and of PostgreSQL. */
 struct rewrite_leader {
     bool connected;
+    uint32_t format;
+    uint64_t index;         /* of the last log entry that it had applied */
     uint64_t events_oldest; /* from here on it can write again */
     uint64_t events_first;  /* all before are in PostgreSQL, as far as it knows */
     uint64_t events_next;

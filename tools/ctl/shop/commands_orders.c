@@ -23,6 +23,8 @@
 #define PRICE_OPTION(about) \
     {"price", CTL_TEXT, "SKU=AMOUNT", "in a catalogue sale: " about "; repeatable", .flags = CTL_REPEATED, \
      .repeats_max = ORDER_LINES_MAX}
+#define ACCEPT_OUTDATED_OPTION \
+    {"accept-outdated", CTL_FLAG, NULL, "confirm an order that may be outdated after 'persist accept-loss'"}
 #define EXTRA_OPTION(about) \
     {"extra", CTL_TEXT, "LABEL=AMOUNT", about, .flags = CTL_REPEATED, .repeats_max = EXTRAS_MAX}
 /* clang-format on */
@@ -163,7 +165,8 @@ static const struct ctl_command rows[] = {
        {"user", CTL_USER, "USER", "hand the order to this user; default: its current owner"},
        {"waive-difference", CTL_FLAG, NULL, "accept more expensive units at no extra charge"},
        {"no-restock", CTL_FLAG, NULL,
-        "do not make the units that a paid order gives back available again"}),
+        "do not make the units that a paid order gives back available again"},
+       ACCEPT_OUTDATED_OPTION),
      .role = CTL_WRITER, .run = order_exchange_run},
     {"order extend", "extend the payment deadline of an order",
      "Moves the payment deadline of an unpaid order to a later time, at most one year from\n"
@@ -222,6 +225,7 @@ static const struct ctl_command rows[] = {
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"restock", CTL_FLAG, NULL, "make the refunded units available again"},
        {"goodwill", CTL_FLAG, NULL, "do not deduct this --amount from a later return or exchange"},
+       ACCEPT_OUTDATED_OPTION,
        REASON_OPTION),
      .role = CTL_WRITER, .run = order_refund_run},
     {"order prune", "delete old orders",

@@ -541,6 +541,7 @@ enum ctl_exit order_exchange_run(struct ctl *ctl)
     command.order_exchange.user = ctl_str(ctl, "user");
     command.order_exchange.waive_difference = ctl_given(ctl, "waive-difference");
     command.order_exchange.restock = !ctl_given(ctl, "no-restock");
+    command.order_exchange.accept_outdated = ctl_given(ctl, "accept-outdated");
     if (!ctl_given(ctl, "line") && !ctl_given(ctl, "user")) {
         return ctl_usage(ctl, "give the new units with --line, the new owner with --user, or both");
     }
@@ -631,6 +632,7 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
     command.order_refund.restock = ctl_given(ctl, "restock");
     command.order_refund.reason = ctl_str(ctl, "reason");
     command.order_refund.goodwill = ctl_given(ctl, "goodwill");
+    command.order_refund.accept_outdated = ctl_given(ctl, "accept-outdated");
     if (command.order_refund.goodwill && (!ctl_given(ctl, "amount") || ctl_given(ctl, "line"))) {
         return ctl_usage(ctl, "--goodwill needs --amount, and cannot be combined with --line");
     }

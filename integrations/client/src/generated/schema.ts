@@ -1189,8 +1189,8 @@ export interface paths {
          *     - In such a cluster, another count under the same key can be mistaken for a retry.
          *
          *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
-         *     its response has their number in `held_back`. That number comes from PostgreSQL. While a restored cluster cannot read
-         *     PostgreSQL, a count gets 503 `ARCHIVE_AWAY` if it omits `unshipped`, or if `unshipped` exceeds `sold`.
+         *     its response has their number in `held_back`. In an older data format (docs/reference/compatibility.md), that number
+         *     comes from PostgreSQL, and a count can get 503 `ARCHIVE_AWAY` while PostgreSQL is unavailable.
          */
         post: operations["countStock"];
         delete?: never;
@@ -1837,6 +1837,11 @@ export interface components {
                  */
                 quantity: number;
             }[];
+            /**
+             * Format: int64
+             * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none, and in older data formats
+             */
+            withheld?: number;
         };
         StockLookupPost: {
             /** @description the SKUs to read */
@@ -1899,6 +1904,11 @@ export interface components {
                      */
                     quantity: number;
                 }[];
+                /**
+                 * Format: int64
+                 * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none, and in older data formats
+                 */
+                withheld?: number;
                 /** @description `NOT_FOUND` if there is no such SKU; the only other field is then `id` */
                 problem?: components["schemas"]["Problem"];
             }[];
@@ -1958,6 +1968,11 @@ export interface components {
              * @description the largest allowance that any offer of the SKU has had
              */
             readonly oversell_allowance?: number;
+            /**
+             * Format: int64
+             * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none, and in older data formats
+             */
+            readonly withheld?: number;
         };
         Written: {
             /** @description the SKU or sale */
@@ -3713,6 +3728,8 @@ export interface components {
             waive_difference?: boolean;
             /** @description the returned units of a paid order go back on sale; with `false`, they leave the stock; default: true */
             restock?: boolean;
+            /** @description confirms that the order is correct although PostgreSQL has lost data since it was placed; send it only after the problem ORDER_OUTDATED; default: false */
+            accept_outdated?: boolean;
         };
         /** @description the response describes the new order */
         OrderExchanged: {
@@ -3763,6 +3780,8 @@ export interface components {
             restock?: boolean;
             /** @description the refund is not deducted from a later return or exchange, as long as enough of the payment remains. It needs `amount`, and cannot have `lines`; default: false */
             goodwill?: boolean;
+            /** @description confirms that the order is correct although PostgreSQL has lost data since it was placed; send it only after the problem ORDER_OUTDATED; default: false */
+            accept_outdated?: boolean;
             /** @description why you make this change, as free text */
             reason?: string;
         };
@@ -6496,6 +6515,23 @@ export interface components {
              * @enum {string}
              */
             code: "REFUND_TOO_LARGE";
+        };
+        /** @description The order may be outdated */
+        ProblemOrderOutdated: Omit<components["schemas"]["Problem"], "code"> & {
+            /** @constant */
+            type?: "/problems/order-outdated";
+            /** @constant */
+            status?: 409;
+            /** @constant */
+            code?: "ORDER_OUTDATED";
+            /** @description the order's current status */
+            order_status?: string;
+        } & {
+            /**
+             * @description discriminator enum property added by openapi-typescript
+             * @enum {string}
+             */
+            code: "ORDER_OUTDATED";
         };
         /** @description The discounts exceed what the order costs */
         ProblemTotalBelowZero: Omit<components["schemas"]["Problem"], "code"> & {

@@ -67,6 +67,7 @@ static const uint8_t weights[][GENERATOR_WEIGHTS] = {
             [COMMAND_PERSIST_ACK] = 10,
             [COMMAND_SALE_CLEAR] = 3,
             [COMMAND_ORDERS_PRUNE] = 4,
+            [COMMAND_LOSS_RECORD] = 4,
         },
     [THEME_WAITING] =
         {

@@ -1,0 +1,64 @@
+/* An order that was placed before an accepted loss may be outdated once it is loaded from PostgreSQL. Its units return to
+ * stock only if the caller confirms it. Since format 9.
+ *
+ * PostgreSQL can lose events that no node has any more, such as the refund of an order that has left memory. That order's row
+ * still says that it is paid, and a second refund would put its units on sale twice. Nobody can tell which rows are affected, so
+ * `holdfastctl persist accept-loss` records the log index of the loss before it lets the leader read the database again.
+ *
+ * The rule depends only on the order's ID and on that index. It therefore needs no mark in a row, and still applies after the
+ * order has changed and left memory again.
+ *
+ *     refund or exchange by the shop     refused if units would return to stock, unless it has accept_outdated
+ *     exchange by the buyer              refused
+ *     refund at the payment platform     records only the money if units would return to stock (payment_refund.c)
+ *     payment                            listed for a review if it may be the one that the row lacks (returnable.c)
+ *     a row that cannot be loaded        counts as lost, like a row that is missing (order_recall.c)
+ *
+ * Nothing else returns the units of a recalled order: it cannot be cancelled as a gift, and its sale cannot be cleared any more.
+ * docs/internals/design/postgresql.md has the reasons. */
+#include "engine/orders/order_outdated.h"
+
+#include "engine/state/derived.h"
+#include "engine/state/status.h"
+
+enum result loss_record(struct engine *e, const struct command *c)
+{
+    CHECK(rule_in_force(e, RULE_ACCEPTED_LOSS_IS_RECORDED));
+    uint64_t before = c->loss_record.before_index;
+    if (!has_database(e) || before > e->root->index) {
+        return RESULT_INVALID;
+    }
+    if (before > scalars_at(e, 0)->outdated_before) {
+        scalars_edit(e, 0)->outdated_before = before;
+    }
+    return RESULT_OK;
+}
+
+bool order_may_be_outdated(const struct engine *e, uint32_t slot)
+{
+    const struct order *o = order_at(e, slot);
+    bool is_recalled = order_is_evictable(o);
+    return is_recalled && engine_order_predates_loss(e, o->id);
+}
+
+bool order_needs_confirmation(const struct engine *e, uint32_t slot, const struct command *c)
+{
+    CHECK(c->kind == COMMAND_ORDER_REFUND || c->kind == COMMAND_ORDER_EXCHANGE);
+    bool is_confirmed = c->kind == COMMAND_ORDER_REFUND ? c->order_refund.accept_outdated
+                                                        : c->order_exchange.accept_outdated;
+    return order_may_be_outdated(e, slot) && !is_confirmed;
+}
+
+/* The order may have claimed sold units that belong to a correct order, whose row then seemed to contradict the stock. Orders
+ * that count as lost are therefore read again. */
+void order_note_outdated_left(struct engine *e, uint32_t slot)
+{
+    if (order_at(e, slot)->status != ORDER_PAID || !order_may_be_outdated(e, slot)) {
+        return;
+    }
+    for (uint32_t note = 0; note < RECALL_NOTES; note++) {
+        if (recall_note_at(e, note)->absent != 0) {
+            recall_note_edit(e, note)->absent = 0;
+        }
+    }
+}

@@ -1,0 +1,26 @@
+/* loss_record: tells the cluster that PostgreSQL has lost events, so that it distrusts the rows of older orders
+ * (engine/orders/order_outdated.c). Each function explains its own failure. */
+#ifndef TOOLS_CTL_LOSS_RECORD_H
+#define TOOLS_CTL_LOSS_RECORD_H
+
+#include "tools/ctl/postgres/persist_rewrite.h"
+
+#define LOSS_CONSEQUENCE                                                                           \
+    "restocking or exchanging an archived order from before the loss needs --accept-outdated"
+
+/* Whether the cluster's data format can record a loss. */
+bool loss_can_be_recorded(const struct rewrite_leader *leader);
+
+/* Warns if the cluster's data format cannot record a loss, and names the raise. */
+void loss_warn_if_unprotected(const struct rewrite_leader *leader);
+
+/* Records that events up to the leader's log index are lost. Call it before the leader can read the database again. It does
+ * nothing if the data format cannot record a loss. */
+enum ctl_exit loss_record_latest(struct ctl *ctl, const struct rewrite_leader *leader);
+
+/* Records the last loss that the audit log knows, because it may have been accepted in an older data format. It does nothing if
+ * there is none. Recording a loss twice is harmless. */
+enum ctl_exit loss_record_earlier(struct ctl *ctl, struct ctl_servers *servers,
+                                  const struct rewrite_leader *leader);
+
+#endif
