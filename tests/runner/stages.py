@@ -121,7 +121,7 @@ STAGES = {
                      prepare=(("tests/support/earlier_build.py", GCC.folder, "230a38fc", "ebd44226", "23f6113c"),)),
     "https": Stage(GCC, (Run(("https",)),)),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,),
-                   prepare=(("tests/support/earlier_build.py", GCC.folder, "ebd44226"),)),
+                   prepare=(("tests/support/earlier_build.py", GCC.folder, "ebd44226", "23f6113c"),)),
     "package": Stage(GCC, (Run(("package",)),)),
     "containers": Stage(GCC, (Run(("containers",)),), whole_product=False, node=Node(),
                         prepare=(*WORKSPACE, ("tests/support/container/images.py", GCC.folder))),

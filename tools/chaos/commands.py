@@ -164,8 +164,8 @@ COMMANDS = (
             "only its report; a round that fails keeps all its files. The summaries are OUT/soak.md and\n"
             "OUT/soak.json.\n"
             "\n"
-            "The kinds rollback, pg-cut, disk-stall, stuck-log and throttle are injected only if --kinds\n"
-            "names them.",
+            "The kinds rollback, pg-rollback, pg-cut, disk-stall, stuck-log and throttle are injected only\n"
+            "if --kinds names them.",
             "holdfast-chaos soak --minutes 60 --out /tmp/soak\nholdfast-chaos soak --hours 24 --round 30m --stop\n",
             (Parameter("--hours", "total workload time over all rounds, in hours", "H"),
              Parameter("--minutes", "total workload time over all rounds, in minutes", "M"),

@@ -22,7 +22,7 @@ import workload
 from conductor import write_json
 from plan import Event, Plan
 
-WORKLOADS = tuple(kind for kind in workload.KINDS if kind not in ("warehouse", "carts"))  # These run only on request.
+WORKLOADS = tuple(kind for kind in workload.KINDS if kind not in ("warehouse", "carts", "returns"))  # Only on request.
 
 
 @dataclasses.dataclass(frozen=True)

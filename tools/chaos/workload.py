@@ -26,6 +26,7 @@ import time
 
 import collect
 import workload_carts
+import workload_returns
 import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
 from history import UNKNOWN_SKU
@@ -55,6 +56,8 @@ MIXES["warehouse"] = {"buy": 1}
 # Nor is this one, because it needs data format 8 (workload_carts.py).
 MIXES["carts"] = {"place_cart": 8, "place_short": 2, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "adjust": 1,
                   "read_strong": 1, "read_order": 1}
+# Nor is this one, because it has its own checker (workload_returns.py).
+MIXES["returns"] = {"buy_cart": 3, "book_return": 2}
 KINDS = tuple(MIXES)
 
 
@@ -97,6 +100,7 @@ class Workload:
         self.threads = []
         self.shop = None                     # what workload_shop.py sells, if the mix and the data format have it
         self.warehouse = Warehouse(self.skus[:64], options.units, history) if options.kind == "warehouse" else None
+        self.returns = workload_returns.Returns(self.skus) if options.kind == "returns" else None
         self.may_hold = False                # after a rollback: a call that still gets ON_HOLD at the end is given up
         self.on_hold = False                 # that has happened
 
@@ -126,7 +130,9 @@ class Workload:
         if "shop" in MIXES[self.options.kind] and (data_format := workload_shop.read_format(self.cluster)) >= 5:
             self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms, data_format)
             self.shop.prepare(client.must, {**far, **short})
-        if self.options.kind == "carts":
+        if self.returns:
+            workload_returns.raise_format(self.cluster)
+        if self.options.kind in ("carts", "returns"):
             workload_carts.prepare(self.cluster, client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
         client.caller.close()
         return self.warehouse.prepare(self.cluster.stage) if self.warehouse else []
@@ -173,7 +179,7 @@ class Workload:
         left = self.tally["unknown"] + len(self.history.open)
         if not left and not self.may_hold:
             sales = (*SHORT_SALES, workload_shop.SALE) if self.shop else SHORT_SALES
-            sales += (workload_carts.SALE,) if self.options.kind == "carts" else ()
+            sales += (workload_carts.SALE,) if self.options.kind in ("carts", "returns") else ()
             collect.wait_for_deadlines(self.cluster, sales, max(10.0, end - time.monotonic()))
         self.history.note(f"settled: {left} calls without an answer", unsettled=left)
         return left
@@ -229,6 +235,8 @@ class Client:
             if a.code == "ON_HOLD" and w.may_hold and w.stopping.is_set():
                 w.on_hold = True
                 break
+            if a.code == "ARCHIVE_AWAY" and w.returns and not doubtful:
+                break  # The return is booked again later.
             if w.giving_up.is_set() or (is_read and w.stopping.is_set()) or \
                     (patience and time.monotonic() - begun > patience):
                 break
@@ -380,6 +388,12 @@ class Client:
             if a.kind == OK:
                 self.unpaid = "pay", {"order": a.fields["order"], "amount": a.fields["amount"], "currency": CURRENCY}, paid
         return "place", {"sale": SALE_LONG, "user": self._user(), "lines": [[sku, units]]}, placed
+
+    def _buy_cart(self):
+        return self.w.returns.buy(self.random)
+
+    def _book_return(self):
+        return self.w.returns.book_return(self.random)
 
     def _shop(self):
         return self.clerk.next_call()

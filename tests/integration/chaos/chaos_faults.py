@@ -466,6 +466,17 @@ def pg_cut(stand, load):
     persisted(stand, load)
 
 
+@of("surroundings", "pg-rollback")
+def pg_rollback(stand, load):
+    """The nodes still have the lost events, and write them again. surroundings.py has a larger loss."""
+    with faults.make(stand, "pg-rollback").on("pg"):
+        stand.postgres.query("CREATE TABLE after_the_copy ()")
+        load.wait_for(10)
+        persisted(stand, load)
+    assert stand.postgres.query("SELECT to_regclass('after_the_copy') IS NULL") == [["t"]]
+    persisted(stand, load)
+
+
 @of("surroundings", "disk-stall")
 def disk_stall(stand, load):
     with faults.make(stand, "disk-stall").on("follower") as f:

@@ -23,12 +23,13 @@ foreach part : ['ByHand', 'Runs', 'Many', 'SideBySide', 'Shrinking']
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], priority: 1, suite: 'chaos', timeout: 600)
 endforeach
 
-# Today's programs pass these scenarios. In those marked true, the tool must find a fault of release 0.5.0.
-foreach incident, finds : {
-  'hosts-restored-from-snapshots': true, 'follower-restored-from-a-snapshot': false, 'leader-cut-off-from-the-database': true,
-  'all-disks-stall': true, 'log-collector-stuck': true, 'processes-throttled': false, 'warehouse-counts-in-the-rush': true,
-  'carts-share-stock-with-drops': false}
-  foreach old_release : finds ? [[], ['ebd44226']] : [[]]
+# Today's programs pass these scenarios. In those that name the commit of a release, the tool must find a fault of that release.
+foreach incident, faulty : {
+  'hosts-restored-from-snapshots': 'ebd44226', 'follower-restored-from-a-snapshot': '',
+  'leader-cut-off-from-the-database': 'ebd44226', 'all-disks-stall': 'ebd44226', 'log-collector-stuck': 'ebd44226',
+  'processes-throttled': '', 'warehouse-counts-in-the-rush': 'ebd44226', 'carts-share-stock-with-drops': '',
+  'database-restored-from-an-old-copy': '23f6113c'}
+  foreach old_release : faulty != '' ? [[], [faulty]] : [[]]
     test('-'.join(['chaos', incident] + old_release), system_python,
       args: [files('surroundings.py'), meson.project_build_root(), incident, old_release],
       depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], suite: 'chaos', timeout: 300)

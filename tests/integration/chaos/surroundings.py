@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """The scenarios in which hosts, the database or a log collector misbehave. Today's programs pass them, and the tool finds
-what release 0.5.0 gets wrong in them.
+what an earlier release gets wrong in them.
 
 Usage: surroundings.py BUILD SCENARIO [OLD]
 
-OLD is the commit or a build directory of release 0.5.0. The directory of an unexpected run is kept.
+OLD is the commit or a build directory of that release. The directory of an unexpected run is kept.
 """
 import json
 import pathlib
@@ -18,13 +18,14 @@ import harness
 import programs
 from earlier_build import PROGRAMS, build_of
 
-# scenario: the only checker that fails with release 0.5.0, and what it says
+# scenario: the only checker that fails with the earlier release, and what it says
 FOUND = {
     "hosts-restored-from-snapshots": ("rollback", r"accepted \d+ orders after the rollback"),
     "warehouse-counts-in-the-rush": ("shelf", r"a count changed the total from \d+ to \d+, but \d+ units exist"),
     "leader-cut-off-from-the-database": ("takeover", "orders did not reach PostgreSQL"),
     "log-collector-stuck": ("liveness", "no acknowledgement for"),
     "all-disks-stall": ("run", "status 74, after which only an operator restarts it"),
+    "database-restored-from-an-old-copy": ("returns", r"\d+ units are on sale or sold, but only \d+ exist"),
 }
 
 

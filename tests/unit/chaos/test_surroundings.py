@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The checkers shelf, takeover and rollback pass small correct histories, and detect each error in them."""
+"""The checkers shelf, returns, takeover and rollback pass small correct histories, and detect each error in them."""
 import itertools
 import pathlib
 import re
@@ -36,8 +36,8 @@ def fault(kind, target, start_s, end_s):
             for at_s, phase in ((start_s, "start"), (end_s, "end"))]
 
 
-def judge(checker, lines, final=None):
-    case = check.Case(history.parse(lines), final, {"nodes": 3, "plan": {"workload": "warehouse"}})
+def judge(checker, lines, final=None, workload="warehouse"):
+    case = check.Case(history.parse(lines), final, {"nodes": 3, "plan": {"workload": workload}})
     return check.check_case(case, [checker]).results[0]
 
 
@@ -47,6 +47,30 @@ class Checker(unittest.TestCase):
         self.assertIs(result.ok, ok, said)
         self.assertIn(text, said)
         self.assertNotIn("crashed", said)
+
+
+class Returns(Checker):
+    REFUSED = {"status": "refused", "code": "ORDER_OUTDATED"}
+
+    def repeat(self, said, available, first_s=5):
+        """Two of four units are sold, and one of them is returned. That return is booked again after the loss."""
+        lines = call(0, "adjust", {}, sku="A", delta=4) + fault("pg-rollback", "pg", 4, 8)
+        for order in 1, 2:
+            lines += place(1, order) + call(2, "pay", {"state": "paid"}, order=f"{order:013}")
+        lines += call(first_s, "refund", {}, order=f"{1:013}") + call(9, "refund", said, order=f"{1:013}")
+        return judge("returns", lines, {"skus": {"A": {"available": available, "reserved": 0}}}, "returns")
+
+    def test_a_refused_repetition_passes(self):
+        self.expect(self.repeat(self.REFUSED, 3), True)
+
+    def test_a_second_refund_fails(self):
+        self.expect(self.repeat({}, 3), False, "restocked 2 times")
+
+    def test_a_unit_too_many_fails(self):
+        self.expect(self.repeat(self.REFUSED, 4), False, "5 units are on sale or sold, but only 4 exist")
+
+    def test_no_lost_refund_gives_no_verdict(self):
+        self.expect(self.repeat(self.REFUSED, 3, first_s=3), None, "no refund that could have been lost")
 
 
 class Shelf(Checker):

@@ -27,7 +27,7 @@ from plan import Event, Plan, duration, duration_text  # noqa: E402
 from progress import Progress  # noqa: E402
 from shrink import shrink  # noqa: E402
 
-ON_REQUEST = {"rollback", "pg-cut", "disk-stall", "stuck-log", "throttle"}
+ON_REQUEST = {"rollback", "pg-rollback", "pg-cut", "disk-stall", "stuck-log", "throttle"}
 
 
 class Programs(unittest.TestCase):

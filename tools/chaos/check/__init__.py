@@ -20,7 +20,8 @@ import json
 import pathlib
 from collections.abc import Callable
 
-from check import acknowledged, invariants, leases, liveness, outbox, postgres, restore, rollback, shelf, takeover, witness
+from check import (acknowledged, invariants, leases, liveness, outbox, postgres, restore, returns, rollback, shelf, takeover,
+                   witness)
 from check.verdict import Case, Result, Verdict, judge
 
 CHECKERS = {"witness": witness.check, "invariants": invariants.check, "acknowledged": acknowledged.check,
@@ -37,6 +38,8 @@ def checkers_for(case: Case) -> dict[str, Callable[[Case, Result], None]]:
     plan = case.run.get("plan", {})
     if plan.get("survives"):
         return OF_A_DRILL
+    if plan.get("workload") == "returns":
+        return {"returns": returns.check}
     checkers = dict(CHECKERS)
     if plan.get("workload") == "warehouse":
         checkers["shelf"] = shelf.check

@@ -1,5 +1,8 @@
 """PostgreSQL that dies, hangs, refuses, locks, or comes back as a standby that is behind. Orders go on meanwhile; the
 persister catches up, and never writes over a hole."""
+import os
+import shutil
+import subprocess
 import time
 
 import postgres
@@ -156,3 +159,47 @@ class PgFailover(PostgresFault):
     @staticmethod
     def watermarks(server, hidden=False):
         return {int(s): int(n) for s, n in server.query("SELECT shard, sequence FROM holdfast.watermark", hidden=hidden)}
+
+
+@kind
+class PgRollback(PostgresFault):
+    kind = "pg-rollback"
+    doc = ("Copies the files of the server, which keeps running. Healing puts the copy back, so PostgreSQL forgets everything in "
+           "between. If the nodes no longer have those events, healing also runs `holdfastctl persist accept-loss`.")
+    on_request = True
+
+    @property
+    def copy(self) -> str:
+        return f"{self.server.data}.copy-{self.id}"
+
+    def act(self) -> None:
+        self.stand.postgres.pause()  # The copy must be of one moment, as a snapshot is.
+        subprocess.run(["cp", "--archive", self.server.data, self.copy], check=True)
+        os.unlink(f"{self.copy}/postmaster.pid")
+        self.stand.postgres.resume()
+        self.data["copied"] = True
+
+    def undo(self) -> None:
+        pg = self.stand.postgres
+        if not self.data.get("copied") or not os.path.isdir(self.copy):
+            shutil.rmtree(self.copy, ignore_errors=True)
+            pg.resume()
+            super().undo()
+            return
+        written = PgFailover.watermarks(self.server) if self.server.running() else {}
+        pg.kill()
+        shutil.rmtree(self.server.data, ignore_errors=True)
+        os.rename(self.copy, self.server.data)
+        pg.start()
+        if pg.with_standby:
+            pg.make_standby()
+
+        def is_repaired() -> bool:
+            return has_all(PgFailover.watermarks(self.server), written)
+        self.stand.wait("the nodes repair the loss or report it", lambda: is_repaired() or self.is_reported())
+        if not is_repaired():
+            self.stand.ctl("persist", "accept-loss", "--postgres-url", pg.url, "--confirm", "loss")
+
+    def is_reported(self) -> bool:
+        done = self.stand.ctl("persist", "status", status=None)
+        return "lacks events that were acknowledged" in done.stdout + done.stderr
