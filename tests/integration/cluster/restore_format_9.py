@@ -20,7 +20,7 @@ class Format9(restore_apply.Applied):
         self.cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
 
     def withheld(self):
-        return {sku["id"]: sku.get("withheld", 0) for sku in self.cluster.ctl_json("sku", "list")}
+        return {sku["id"]: sku["withheld"] for sku in self.cluster.ctl_json("sku", "list")}
 
     def check_count_without_database(self, count):
         self.assertEqual((count("A", 9, None, "blind"), self.available()), (None, 5))

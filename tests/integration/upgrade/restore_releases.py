@@ -77,7 +77,7 @@ def restore(snapshot, url, runbook, kept):
         cluster.ctl("migrate", "up", "--postgres-url", url)
         cluster.ctl("cluster", "format", "raise", "--to", FORMAT_NEWEST, "--yes")
         if has_ledger:
-            cluster.wait("the withheld units", lambda: cluster.ctl_json("sku", "get", "A").get("withheld") == 3)
+            cluster.wait("the withheld units", lambda: cluster.ctl_json("sku", "get", "A")["withheld"] == 3)
         place_order = ("order", "place", "S", "--user", "dan", "--line")
         assert json.loads(cluster.ctl(*place_order, "A=7", "-o", "json", status=None).stdout)["code"] == "SOLD_OUT"
         cluster.ctl(*place_order, "A=6")

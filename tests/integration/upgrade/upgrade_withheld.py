@@ -69,7 +69,8 @@ def locked_ledger(url):
 
 
 def figures(cluster):
-    return {sku["id"]: (sku["available"], sku["received"], sku.get("withheld")) for sku in cluster.ctl_json("sku", "list")}
+    skus = cluster.ctl_json("sku", "list", "--all")
+    return {sku["id"]: (sku["available"], sku["received"], sku["withheld"]) for sku in skus}
 
 
 def count(cluster, key, sku, units):
@@ -83,7 +84,7 @@ def withhold_many(cluster):
     stock = pathlib.Path(cluster.path("stock.csv"))
     stock.write_text("sku,received\n" + "".join(f"sku-{n},0\n" for n in range(MANY)))
     cluster.ctl("sku", "import", stock)
-    counts = [{"key": f"record-{n}", "sku": f"sku-{n}", "counted": 0, "unshipped": 0,
+    counts = [{"key": f"record-{n}", "sku": f"sku-{n}", "counted": 0, "unshipped": 0, "sold": 0,
                "reason": f"{n + 1} held back for lost orders at 2027-01-04T12:00:00.000Z"} for n in range(MANY)]
     for first in range(0, MANY, 300):
         results = cluster.stage.expect(200, "POST", "/v1/stock/counts", {"counts": counts[first:first + 300]}, who="admin",
@@ -108,7 +109,7 @@ def test_a_raise_imports_the_withheld_units():
         assert count(cluster, "before", "A", 10) == (0, 5)
         cluster.ctl("audit", *postgres, "--wait", "60s")
         before = figures(cluster)
-        assert (before["A"], before["B"]) == ((5, 5, None), (-2, -2, None))
+        assert (before["A"], before["B"]) == ((5, 5, 0), (-2, -2, 0))
 
         # The import is held up, so that a release and a change of leader happen in the middle of it.
         with locked_ledger(postgres[1]):
@@ -118,8 +119,10 @@ def test_a_raise_imports_the_withheld_units():
             cluster.ctl("member", "move-leader", "--yes")
             cluster.wait_ready()
             cluster.ctl(*release, "during")
-        cluster.wait("the figures", lambda: "withheld" in cluster.ctl_json("sku", "get", "A"))
-        assert figures(cluster) == {"A": (5, 5, 5), "B": (-1, -1, 2), **{f"sku-{n}": (0, 0, n + 1) for n in range(MANY)}}
+        cluster.wait("the figures", lambda: cluster.ctl_json("sku", "get", "A")["withheld"] > 0)
+        expected = {"A": (5, 5, 5), "B": (-1, -1, 2), **{f"sku-{n}": (0, 0, n + 1) for n in range(MANY)}}
+        wrong = figures(cluster).items() ^ expected.items()
+        assert not wrong, sorted(wrong)[:20]
 
         cluster.ctl(*release, "before")  # A retry changes nothing.
         cluster.ctl("cluster", "apply-losses", saved, "--release", lost[0], "--yes", *postgres)
@@ -136,10 +139,12 @@ def test_a_raise_imports_the_withheld_units():
 
 def test_the_old_tool_settles_a_restore_in_format_9():
     with restored(BUILD, nodes=1, prepare=lambda cluster: cluster.ctl(*RAISE)) as (cluster, postgres, lost):
-        # Without the cluster's address, this only adopts the database.
-        cluster.ctl("persist", "adopt", cluster.backup, "--cluster-id", cluster.id, "--yes", *postgres, status=None,
-                    environment={"HOLDFAST_CLUSTER_KEY_FILE": "", "HOLDFAST_ENDPOINTS": ""})
-        assert figures(cluster) == {"A": (10, 10, None), "B": (1, 1, None)}
+        cluster.node(1).kill()  # So that today's tool only adopts the database.
+        cluster.ctl("persist", "adopt", cluster.backup, "--cluster-id", cluster.id, "--yes", "--timeout", "1s", *postgres,
+                    says="not settled")
+        cluster.node(1).start()
+        cluster.wait_ready()
+        assert figures(cluster) == {"A": (10, 10, 0), "B": (1, 1, 0)}
         with old_tool(cluster):
             saved = pathlib.Path(cluster.path("losses.json"))
             saved.write_text(cluster.ctl("cluster", "resume", "--yes", "-o", "json", *postgres).stdout)
