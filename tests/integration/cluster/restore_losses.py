@@ -757,7 +757,7 @@ class Losses(unittest.TestCase):
         self.exchange(given, "--line", "B")
         _, losses = self.lose()
         self.assertIn("repeat user erase", next(row["description"] for row in losses if row["id"] == erased["pseudonym"]))
-        self.repeat([row for row in losses if row["kind"] == "exchange"])
+        self.repeat([{**row, "requires": []} for row in losses if row["kind"] == "exchange"])
         self.resume()
         self.wait_persisted()
         self.assertIn("To ZOE street", traces())
