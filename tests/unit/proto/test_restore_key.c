@@ -21,25 +21,25 @@ static struct command keyed(enum command_kind kind, const char *scope, const cha
 static void test_only_published_keys_mark_a_command(void **state)
 {
     static const struct {
-        enum command_kind kind;
         const char *scope, *key;
+        enum command_kind kind;
         bool marks;
     } cases[] = {
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-12-hold-0123456789abcdef", true},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-12-retake-1-0123456789abcdef.2", true},
-        {COMMAND_STOCK_COUNT, "k:ctl", "restore-12-record-0123456789abcdef", true},
-        {COMMAND_ORDER_EXCHANGE, "k:ctl", "restore-fix", true},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-fix", false},
-        {COMMAND_STOCK_COUNT, "k:ctl", "restore-fix", false},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-2027-01-04", false},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-12-0123456789abcdef", false},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore--hold-0123456789abcdef", false},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-12-hold-0123456789abcdef0", false},
-        {COMMAND_STOCK_ADJUST, "k:ctl", "restore-12-hold-0123456789abcdeg", false},
-        {COMMAND_STOCK_ADJUST, "k:erp", "restore-12-hold-0123456789abcdef", false},
-        {COMMAND_ORDER_EXCHANGE, "k:erp", "restore-fix", false},
-        {COMMAND_ORDER_EXCHANGE, "k:ctl", "restore-", false},
-        {COMMAND_ORDER_REFUND, "k:ctl", "restore-12-refund-0123456789abcdef", false},
+        {"k:ctl", "restore-12-hold-0123456789abcdef", COMMAND_STOCK_ADJUST, true},
+        {"k:ctl", "restore-12-retake-1-0123456789abcdef.2", COMMAND_STOCK_ADJUST, true},
+        {"k:ctl", "restore-12-record-0123456789abcdef", COMMAND_STOCK_COUNT, true},
+        {"k:ctl", "restore-fix", COMMAND_ORDER_EXCHANGE, true},
+        {"k:ctl", "restore-fix", COMMAND_STOCK_ADJUST, false},
+        {"k:ctl", "restore-fix", COMMAND_STOCK_COUNT, false},
+        {"k:ctl", "restore-2027-01-04", COMMAND_STOCK_ADJUST, false},
+        {"k:ctl", "restore-12-0123456789abcdef", COMMAND_STOCK_ADJUST, false},
+        {"k:ctl", "restore--hold-0123456789abcdef", COMMAND_STOCK_ADJUST, false},
+        {"k:ctl", "restore-12-hold-0123456789abcdef0", COMMAND_STOCK_ADJUST, false},
+        {"k:ctl", "restore-12-hold-0123456789abcdeg", COMMAND_STOCK_ADJUST, false},
+        {"k:erp", "restore-12-hold-0123456789abcdef", COMMAND_STOCK_ADJUST, false},
+        {"k:erp", "restore-fix", COMMAND_ORDER_EXCHANGE, false},
+        {"k:ctl", "restore-", COMMAND_ORDER_EXCHANGE, false},
+        {"k:ctl", "restore-12-refund-0123456789abcdef", COMMAND_ORDER_REFUND, false},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
