@@ -45,8 +45,6 @@ int engine_load_finish(struct engine *e, uint64_t index, uint64_t digest);
 int engine_load_check(struct engine *e, uint64_t index, uint64_t digest);
 void engine_load_index(struct engine *e, unsigned part);
 
-/* Only a restore skips so many log indexes between two batches. */
-#define RESTORE_GAP_MIN   (1ull << 32)
 #define REBASE_BLOCKS_MAX 2
 
 /* Makes a loaded state that of another cluster (a restored backup,

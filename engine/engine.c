@@ -55,6 +55,7 @@
 #include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
 #include "engine/state/layout.h"
+#include "engine/state/status.h"
 #include "engine/turns/turns_run.h"
 #include "proto/command/batch.h"
 #include "proto/format.h"

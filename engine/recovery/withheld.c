@@ -3,9 +3,9 @@
 
 #include <sys/param.h>
 
-#include "engine/checkpoint.h"
 #include "engine/sales/stock.h"
 #include "engine/state/derived.h"
+#include "engine/state/status.h"
 #include "engine/views.h"
 
 bool engine_awaits_withheld(const struct engine *e)

@@ -8,6 +8,9 @@
 
 #include "base/str.h"
 
+/* Only a restore skips so many log indexes between two batches. */
+#define RESTORE_GAP_MIN (1ull << 32)
+
 struct engine;
 
 uint64_t engine_index(const struct engine *e);   /* last applied; 0: none */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "engine/checkpoint.h"
+#include "engine/state/status.h"
 #include "proto/record/order_id.h"
 #include "tests/generator/internal.h"
 

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "engine/checkpoint.h"
 #include "engine/engine.h"
+#include "engine/state/status.h"
 #include "engine/views.h"
 #include "tests/unit/engine/apply.h"
 

@@ -22,7 +22,7 @@ ALLOWED = {
     "command_lines", "result_code", "result_is_try_again", "order_status_name", "payment_review_code",
     "crypto_hash_sha256", "crypto_hash_sha256_init", "crypto_hash_sha256_update", "crypto_hash_sha256_final",
     "str_utf8_prefix", "order_id_make", "order_id_index", "order_id_shard", "shard_of_user",
-    "order_id_format", "audit_action_name", "person_of_credential", "person_of_subject",
+    "order_id_format", "audit_action_name", "person_of_credential", "person_of_subject", "restore_key_has_prefix",
 }
 # What compilers add: stack protector, checked copies, position-independent code, sanitizers, division of 128 bits.
 COMPILER = re.compile(r"^(__stack_chk_fail|__(mem|vsnprintf|str)\w*_chk|_GLOBAL_OFFSET_TABLE_|__(asan|ubsan|tsan|sanitizer|gcov)_\w+"

@@ -53,10 +53,11 @@ test('upgrade-carts', find_program('python3'), args: [files('upgrade_carts.py'),
 test('upgrade-withheld', find_program('python3'), args: [files('upgrade_withheld.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
 
-test('restore-releases', find_program('python3'),
-  args: [files('restore_releases.py'), meson.project_build_root(), '4bd068a', '6223a82', 'feda2b08', '3e526ac3', '230a38fc',
-    'ebd44226', '23f6113c'],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'upgrade', timeout: 900)
+foreach name, part : {'restore-releases': ['upgrade', ['4bd068a', '23f6113c']],
+    'restore-middle-releases': ['release', ['6223a82', 'feda2b08', '3e526ac3', '230a38fc', 'ebd44226']]}
+  test(name, find_program('python3'), args: [files('restore_releases.py'), meson.project_build_root(), part[1]],
+    depends: [holdfastd, holdfast_gateway, holdfastctl], suite: part[0], timeout: 900)
+endforeach
 
 test('upgrade-counts', find_program('python3'), args: [files('upgrade_counts.py'), meson.project_build_root()],
   depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'release', timeout: 900)

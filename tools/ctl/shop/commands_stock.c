@@ -3,7 +3,7 @@
 #include "tools/ctl/core/commands.h"
 
 #define SKU_COLUMNS                                                                                \
-    "id=SKU, title, available, reserved, sold, received, version, missing, parts:list, withheld"
+    "id=SKU, title, available, reserved, sold, received, version, missing, parts:list"
 #define MISSING_COLUMNS                                                                            \
     "order_id=ORDER, reference, sale_id=SALE, user_id=USER, status, created_at=CREATED, units, "   \
     "missing"
