@@ -63,7 +63,8 @@ def old_tool(cluster):
 @contextlib.contextmanager
 def locked_ledger(url):
     command = [program("psql"), "-X", "-q", "-d", url]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as lock:
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                          text=True) as lock:
         print("BEGIN; LOCK holdfast.stock_changes;\n\\echo locked", file=lock.stdin, flush=True)
         assert lock.stdout.readline() == "locked\n"
         yield
