@@ -261,7 +261,9 @@ static void check_skus(struct audit *a)
         expect(a, stock_available(e, i) >= -(int64_t)s->oversell_allowance, "SKU %.*s is oversold",
                s->id_size, s->id);
         int64_t withheld = sku_shelf_at(e, i)->withheld;
-        expect(a, withheld >= 0 && withheld <= (sku_has_parts(e, i) ? 0 : STOCK_MAX),
+        expect(a,
+               sku_has_parts(e, i) ? withheld == 0
+                                   : withheld >= -STOCK_MAX && withheld <= STOCK_MAX,
                "SKU %.*s: its withheld units are out of range", s->id_size, s->id);
         for (uint32_t p = 0; p < s->parts_count; p++) {
             uint32_t part = sku_part(e, i, p).sku;

@@ -21,7 +21,7 @@ bool engine_knows_withheld(const struct engine *e)
 
 int64_t withheld_units(const struct engine *e, uint32_t sku)
 {
-    return engine_knows_withheld(e) ? sku_shelf_at(e, sku)->withheld : 0;
+    return engine_knows_withheld(e) ? MAX(sku_shelf_at(e, sku)->withheld, 0) : 0;
 }
 
 void withheld_apply(struct engine *e, uint32_t sku, const struct command *c)
@@ -32,9 +32,8 @@ void withheld_apply(struct engine *e, uint32_t sku, const struct command *c)
     }
     CHECK(rule_in_force(e, RULE_WITHHELD_UNITS_ARE_COUNTED));
     CHECK(!sku_has_parts(e, sku));
-    /* Staff can release more units than were withheld. The rest is then an ordinary adjustment. */
     struct sku_shelf *shelf = sku_shelf_edit(e, sku);
-    shelf->withheld = MIN(MAX(shelf->withheld + c->withheld_change, 0), STOCK_MAX);
+    shelf->withheld = MIN(MAX(shelf->withheld + c->withheld_change, -STOCK_MAX), STOCK_MAX);
 }
 
 void withheld_await_import(struct engine *e)

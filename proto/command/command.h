@@ -112,10 +112,10 @@ struct command {
     uint64_t if_version;
     /* Since format 4, and only from nodes: then the audit log gets an entry. Likewise no part of that. */
     struct command_author author;
-    /* Since format 9: it repeats a change that a restore has lost. See hold_is_repeating in engine/recovery/hold.h.
+    /* Since format 9, and only from the leader: it repeats a change that a restore has lost. See hold_is_repeating in engine/recovery/hold.h.
      * This field and the next are not part of a command's identity, so a retry is recognized across a raise. */
     bool is_repeated;
-    /* Since format 9, of adjustments and counts: it is added to the SKU's withheld units if the command succeeds. */
+    /* Likewise, of adjustments and counts: it is added to the SKU's withheld units if the command succeeds. */
     int64_t withheld_change;
     const uint8_t *body; /* set by decode: the encoded body, for the fingerprint */
     uint32_t body_size;
@@ -303,7 +303,7 @@ struct command {
         } hold_set;
         struct {
             struct str sku; /* empty: all SKUs have been imported */
-            int64_t units;  /* 0..STOCK_MAX */
+            int64_t units;  /* the sum of the changes, which can be negative */
         } withheld_import;
         struct {
             uint64_t before_index; /* orders that were placed before this log index; not 0 */

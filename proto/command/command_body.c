@@ -537,7 +537,8 @@ void command_code_body(struct codec *c, struct command *p)
         return;
     case COMMAND_WITHHELD_IMPORT:
         code_id_or_none(c, &p->withheld_import.sku);
-        code_i64(c, &p->withheld_import.units, 0, p->withheld_import.sku.len > 0 ? STOCK_MAX : 0);
+        code_i64(c, &p->withheld_import.units, -STOCK_MAX, STOCK_MAX);
+        code_rule(c, p->withheld_import.sku.len > 0 || p->withheld_import.units == 0);
         return;
     case COMMAND_ORDERS_PRUNE:
         code_u64(c, &p->orders_prune.before_index, 1, UINT64_MAX);

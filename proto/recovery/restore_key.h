@@ -1,7 +1,7 @@
 /* restore_key: the idempotency keys and event IDs that mark a command as the repetition of a lost one.
  *
- * Data formats 7 and 8 have no other mark. From format 9 on, the engine reads only command.is_repeated. Saved lists of losses,
- * runbooks and earlier releases still send these forms, so the leader sets the flag for them. */
+ * Data formats 7 and 8 have no other mark. From format 9 on, the engine reads only command.is_repeated. The leader sets that
+ * flag for commands in these forms, because saved lists of losses and runbooks contain them. */
 #ifndef PROTO_RESTORE_KEY_H
 #define PROTO_RESTORE_KEY_H
 

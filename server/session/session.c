@@ -178,7 +178,7 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     }
     if (decoded < 0 || command_kind_is(c.kind, KIND_OF_NODES) || author_is_known(&c.author) ||
-        !command_is_admissible(&c)) {
+        command_has_recovery_fields(&c) || !command_is_admissible(&c)) {
         return HOLDFAST__STATUS__STATUS_MALFORMED;
     }
     uint32_t format = group_format(n->group);

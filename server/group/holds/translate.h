@@ -1,7 +1,8 @@
-/* translate: sets the recovery fields of a command that states them only in its key or its reason.
+/* translate: sets the recovery fields of a command from its key and its reason.
  *
- * Saved lists of losses, runbooks and earlier releases use those forms (proto/recovery/restore_key.h, proto/recovery/held_back.h).
- * The leader translates them before it logs the command, so that the engine of format 9 reads only the fields. */
+ * holdfastctl, saved lists of losses and runbooks of every release use those forms (proto/recovery/restore_key.h,
+ * proto/recovery/held_back.h). The leader translates them before it logs the command, so that the engine of format 9 reads only
+ * the fields. A client cannot send the fields itself, so they always agree with the stock history. */
 #ifndef SERVER_GROUP_TRANSLATE_H
 #define SERVER_GROUP_TRANSLATE_H
 

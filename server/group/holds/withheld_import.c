@@ -123,7 +123,7 @@ static void store_skus(struct withheld_import *w)
         for (; w->stored < count && strcmp(changes[w->stored].sku, sku) == 0; w->stored++) {
             units += changes[w->stored].units;
         }
-        units = MIN(MAX(units, 0), STOCK_MAX);
+        units = MIN(MAX(units, -STOCK_MAX), STOCK_MAX);
         add_command(w, &(struct command){.kind = COMMAND_WITHHELD_IMPORT,
                                          .withheld_import = {str_from(sku), units}});
     }

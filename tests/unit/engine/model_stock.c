@@ -87,7 +87,7 @@ static enum result change_stock(struct model *m, const struct command *c, int sk
     if (!m->awaits_withheld) {
         int64_t withheld = m->skus[sku].withheld + c->withheld_change;
         m->reached[PATH_WITHHELD_RELEASED] += c->withheld_change < 0 && m->skus[sku].withheld > 0;
-        m->skus[sku].withheld = withheld < 0 ? 0 : withheld;
+        m->skus[sku].withheld = withheld < -STOCK_MAX ? -STOCK_MAX : withheld;
         m->skus[sku].withheld = withheld > STOCK_MAX ? STOCK_MAX : m->skus[sku].withheld;
     }
     m->skus[sku].received += delta;

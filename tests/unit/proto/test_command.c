@@ -515,7 +515,7 @@ static void test_out_of_range(void **state)
     REFUSED(COMMAND_LINE_ENTER, c.line.user = STR_LITERAL(""));
     REFUSED(COMMAND_LINE_LEAVE, c.line.wish.sku = STR_LITERAL("A"));
     REFUSED(COMMAND_HOLD_SET, c.hold_set.reason = HOLD_REASON_RESTORE);
-    REFUSED(COMMAND_WITHHELD_IMPORT, c.withheld_import.units = -1);
+    REFUSED(COMMAND_WITHHELD_IMPORT, c.withheld_import.units = -STOCK_MAX - 1);
     REFUSED(COMMAND_WITHHELD_IMPORT, c.withheld_import.sku = STR_LITERAL(""));
     REFUSED(COMMAND_STOCK_ADJUST, c.withheld_change = STOCK_MAX + 1);
     REFUSED(COMMAND_STOCK_WRITE_OFF, c.withheld_change = 1);

@@ -14,7 +14,7 @@ void compare_sku(struct run *r, int i)
     EXPECT(r, v.received == f.received && v.missing == f.missing, "SKU");
     EXPECT(r, v.available + v.reserved + v.sold == v.received + v.missing, "SKU");
     EXPECT(r, v.low_units == s->low_units && v.oversell_allowance == s->allowance, "SKU");
-    EXPECT(r, v.withheld == (m->awaits_withheld ? 0 : s->withheld), "withheld");
+    EXPECT(r, v.withheld == (m->awaits_withheld || s->withheld < 0 ? 0 : s->withheld), "withheld");
     EXPECT(r, s->has_parts || v.available >= -v.oversell_allowance, "oversold");
     EXPECT(r, v.parts.count == (s->has_parts ? s->parts_count : 0), "parts");
     for (uint32_t p = 0; p < v.parts.count; p++) {
