@@ -43,6 +43,7 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
         retention_request_pass(e);
     }
     if (brings_rule(e, c, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
+        /* The leader refuses this raise during a hold. If one is logged nevertheless, it must not end the hold. */
         s->hold = hold_older_reason(e);
     }
     if (brings_rule(e, c, RULE_WITHHELD_UNITS_ARE_COUNTED)) {

@@ -7,8 +7,9 @@
  *     RESTORE    engine_rebase, when a backup is restored          COMMAND_HOLD_SET with HOLD_REASON_NONE
  *     ROLLBACK   COMMAND_HOLD_SET, unless there is a hold already  the same, or a restore
  *
- * During the hold, the engine ignores the time of batches, so nothing expires and no sale opens. Waiting lines get no turns. The
- * leader keeps out the commands of buyers, because only it knows who sent a command (server/group/holds/hold.h).
+ * During the hold, the engine ignores the time of batches, so no further deadline passes and no sale opens. Waiting lines get no
+ * turns. Both resume with the batch after the one that ends the hold. The leader keeps out the commands of buyers, because only it
+ * knows who sent a command (server/group/holds/hold.h).
  *
  * Callers outside the engine read the reason with engine_hold (views.h). Older data formats: hold_older.h. */
 #ifndef ENGINE_HOLD_H

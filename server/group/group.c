@@ -62,13 +62,13 @@ static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *dat
     bool was_on_hold = hold_is_on(g);
     int64_t before_ms = engine_time_ms(g->engine);
     engine_apply(g->engine, index, data, size, ours ? submit_queue_reply_cb : NULL, g->queue);
-    bool tells_time = batch.leader_time_ms > before_ms; /* never during a hold */
+    bool tells_time = batch.leader_time_ms > before_ms; /* during a hold, only after hold_end */
     bool fresh = tells_time && term == g->term && g->role != REPLICA_LEADER && g->leader_id != 0;
     if (fresh || (ours && tells_time)) {
         two_histories_note_selling(g->histories);
     }
     if (was_on_hold && !hold_is_on(g)) {
-        log_info("the hold after the restore has ended: orders are accepted");
+        log_info("the hold has ended: orders are accepted");
         hold_update_queue(g);
     }
     g->host.clock->heard(g->host.clock_ctx, batch.leader_time_ms, fresh, begun_ns);

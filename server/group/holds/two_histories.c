@@ -176,6 +176,7 @@ void two_histories_tick(struct two_histories *h, uint64_t now_ms)
     update_history(h);
     /* A restore's hold that is about to end cannot take the place of this one. */
     bool is_resuming = is_restored(g) && hold_is_released(g);
+    /* Neither an overruled hold nor one within a restore's hold is in the state, so they end when the histories agree. */
     bool is_unstored = h->state == OVERRULED || (h->state == HELD && is_restored(g));
     if (h->state == SELLING && h->history == PERSIST_HISTORY_OTHER && !is_resuming) {
         enter(h, CONFIRMING);

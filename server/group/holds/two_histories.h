@@ -25,7 +25,7 @@ void two_histories_destroy(struct two_histories *h);
 void two_histories_lead(struct two_histories *h);
 void two_histories_follow(struct two_histories *h);
 void two_histories_tick(struct two_histories *h, uint64_t now_ms);
-/* A batch of the current leader has advanced the cluster's time. */
+/* A batch of the current leader has a later time than the state. During a hold, that means that the hold is ending. */
 void two_histories_note_selling(struct two_histories *h);
 
 /* Whether the leader must not propose anything yet. Commands wait in the queue meanwhile. */

@@ -40,7 +40,7 @@ test('restore-losses', find_program('python3'), args: [files('restore_losses.py'
 format_9_sample = []
 foreach name : ['withheld_units_are_a_figure_of_the_sku', 'the_name_of_a_key_switches_off_no_check',
     'a_waiting_line_gets_no_turn_and_time_stands_still', 'accepted_hand_overs_and_exchanges_are_not_judged_again',
-    'carts_leave_a_delivery_to_lost_preorders']
+    'carts_leave_a_delivery_to_lost_preorders', 'a_client_cannot_send_the_recovery_fields']
   format_9_sample += 'Format9.test_' + name
 endforeach
 test('restore-format-9', find_program('python3'), args: [files('restore_format_9.py'), meson.project_build_root(), format_9_sample],

@@ -8,9 +8,11 @@ import pathlib
 import re
 
 import harness
+import node_link
 import restore_apply
 from holdfastctl import OK, REFUSED, UNREACHABLE
 
+MALFORMED = 5  # node.proto
 OLDER_FORMATS = re.compile(r"format_[67]|first_format|units_and_money")
 
 
@@ -56,6 +58,27 @@ class Format9(restore_apply.Applied):
         self.release(losses, "d")
         self.cluster.ctl("sku", "import", stock, "--shipped-until", "now", status=OK)
         self.assertEqual(self.available("N"), 5)
+
+    def test_a_mistyped_release_can_be_corrected(self):
+        lost = next(row["id"] for row in self.lose_orders() if row.get("order", {}).get("user_id") == "a")
+        for units, withheld in ("+20", 0), ("-18", 2):
+            self.cluster.ctl("sku", "adjust", "--yes", "--reason", f"lost order {lost}", "--", "A", units)
+            self.assertEqual(self.withheld()["A"], withheld)
+
+    def test_a_client_cannot_send_the_recovery_fields(self):
+        self.cluster.shop("S", "A", units=1)
+        self.save()
+        self.restore()
+        link = node_link.Link(int(self.cluster.node(1).address.rpartition(":")[2]), self.cluster.link_keys.credential("admin/one"))
+        self.addCleanup(link.close)
+        author, submit = 8, 10  # node.proto
+
+        def status(head):
+            adjust = head + b"\x05k:ctl\x01k" + b"\x01A\x00" + (-100).to_bytes(8, "little", signed=True)
+            link.send(node_link.message({1: 1, author: node_link.message({2: b"ann"}), submit: node_link.message({1: adjust})}))
+            return node_link.fields(node_link.fields(node_link.fields(link.receive())[submit])[1]).get(1, 0)
+        is_repeated = b"\xc3\x00\x00\x00\x04"
+        self.assertEqual((status(is_repeated), status(b"\x03"), self.available()), (MALFORMED, 0, 1))
 
     def test_withheld_units_outlast_another_restore(self):
         self.lose_orders()

@@ -62,6 +62,13 @@ bool engine_has_every_order(const struct engine *e)
     return has_every_order;
 }
 
+bool engine_order_predates_loss(const struct engine *e, uint64_t order)
+{
+    (void)e;
+    (void)order;
+    return false;
+}
+
 bool engine_get_order(const struct engine *e, uint64_t id, struct order_view *out)
 {
     (void)e;

@@ -266,7 +266,6 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
     if (format_has_rule(l->format, RULE_RESTORE_KEEPS_DECISIONS)) {
         c.payment.event = restore_key_payment_event();
     }
-    c.is_repeated = format_has_rule(l->format, RULE_RECOVERY_STATE_IS_EXPLICIT);
     enum ctl_exit rv = losses_submit(l, &c, &reply);
     rv = rv == CTL_OK && l->dry ? read_order_status(l, h->id, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;

@@ -45,10 +45,7 @@ struct sku_loss {
 static struct command *begin_command(const struct losses *l, struct sku_loss *s, const char *step)
 {
     CHECK(str_copy(s->key, sizeof s->key, str_from(losses_key(l, step, s->id))));
-    s->command = (struct command){.scope = STR_LITERAL(CTL_SCOPE),
-                                  .key = str_from(s->key),
-                                  .is_repeated =
-                                      format_has_rule(l->format, RULE_RECOVERY_STATE_IS_EXPLICIT)};
+    s->command = (struct command){.scope = STR_LITERAL(CTL_SCOPE), .key = str_from(s->key)};
     return &s->command;
 }
 
@@ -179,7 +176,6 @@ static enum ctl_exit prepare_record(struct losses *l, struct sku_loss *s)
     c->stock_count.reason = str_from(s->reason);
     c->stock_count.counted = sku->received > 0 ? sku->received : 0;
     c->stock_count.unshipped = -1;
-    c->withheld_change = format_has_rule(l->format, RULE_WITHHELD_UNITS_ARE_COUNTED) ? s->held : 0;
     return CTL_OK;
 }
 
