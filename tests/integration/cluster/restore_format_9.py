@@ -69,7 +69,8 @@ class Format9(restore_apply.Applied):
         self.cluster.shop("S", "A", units=1)
         self.save()
         self.restore()
-        link = node_link.Link(int(self.cluster.node(1).address.rpartition(":")[2]), self.cluster.link_keys.credential("admin/one"))
+        port = int(self.cluster.node(1).address.rpartition(":")[2])
+        link = node_link.Link(port, self.cluster.link_keys.credential("admin/one"))
         self.addCleanup(link.close)
         author, submit = 8, 10  # node.proto
 
