@@ -4,7 +4,8 @@ one after the other, and what would cost the quorum is refused. No order that wa
 request fails that the gateway may retry.
 
 Usage: membership.py BUILD [--long] [--only NAME]
-NAME: grow, replace, move, moved-source, mistakes, rolling, guards, drain. --long: more orders between the steps, more rounds.
+NAME: grow, replace, move, moved-source, mistakes, rolling, busy-leader, guards, drain.
+--long: more orders between the steps, more rounds.
 """
 import argparse
 import re
@@ -231,6 +232,18 @@ def test_rolling():
         no_client_error(load)
         load.check()
         assert all(n.status()["elections"] >= 0 for n in c.nodes)
+
+
+def test_busy_leader():
+    """A follower that is writing can miss the leader's request to take over."""
+    with Cluster(BUILD, nodes=3) as c:
+        c.shop("S", "A", units=1000000)
+        with Load(c, "S", "A", threads=4, pause_s=0) as load:
+            for _ in range(scale(20, 200)):
+                load.wait_for(5)
+                c.ctl("member", "move-leader", "--yes", "--timeout", "30s")
+        no_client_error(load)
+        load.check()
 
 
 def test_guards():

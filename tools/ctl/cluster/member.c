@@ -21,6 +21,7 @@
 #include "tools/ctl/core/ctl.h"
 
 #define LEADER_POLL_MS 20
+#define MOVE_AGAIN_MS  1000
 #define POLL_MS        100
 #define PROGRESS_MS    2000 /* between two lines about a member that catches up */
 #define CAUGHT_UP_LAG  64   /* entries: as the leader's rule for a promotion */
@@ -436,16 +437,33 @@ static uint64_t find_leader(struct ctl *ctl)
     return id;
 }
 
+/* A follower can ignore the leader's message while it is writing an entry, and the leader sends that message only once. The
+ * request goes to the old leader alone, so that it cannot move leadership a second time. */
+static void repeat_move(struct ctl *ctl, uint64_t from, uint64_t to)
+{
+    Holdfast__MoveLeader body = HOLDFAST__MOVE_LEADER__INIT;
+    Holdfast__Response *response;
+    const char *wrong;
+    body.to_id = to;
+    (void)ctl_ask_quietly(ctl, ASK(MOVE_LEADER, &body, from), &response, &wrong);
+    ctl_free(response);
+}
+
 /* Handing leadership over takes a moment: waits until `to` leads (0: anybody but `from`). Returns
  * who leads in the end, as far as is known. */
 static uint64_t wait_leader(struct ctl *ctl, uint64_t from, uint64_t to)
 {
     uint64_t deadline_ms = clock_monotonic_ms() + ctl->timeout_ms;
+    uint64_t again_ms = clock_monotonic_ms() + MOVE_AGAIN_MS;
     uint64_t leader = 0;
     while (clock_monotonic_ms() < deadline_ms) {
         leader = find_leader(ctl);
         if (leader != 0 && (to != 0 ? leader == to : leader != from)) {
             break;
+        }
+        if (leader != 0 && leader == from && clock_monotonic_ms() >= again_ms) {
+            repeat_move(ctl, from, to);
+            again_ms = clock_monotonic_ms() + MOVE_AGAIN_MS;
         }
         clock_sleep_ms(LEADER_POLL_MS);
     }
