@@ -226,7 +226,7 @@ def test_key_commands(stage):
         stage.expect(200, "GET", "/v1/orders", who=role)
     assert "the role manager" in stage.expect(403, "GET", "/v1/orders", who="manager").json["detail"]
     stage.ctl("key", "remove", made["id"], status=USAGE)  # not confirmed
-    stage.ctl("key", "remove", made["id"], "--yes", says=f"copy {stage.path('api-keys')} to each gateway's host")
+    stage.ctl("key", "remove", made["id"], "--yes", says=f"reload each gateway that reads {stage.path('api-keys')}")
     stage.gateway.reload()
     stage.expect(401, "GET", "/v1/skus", who="made")
     stage.expect(200, "GET", "/v1/skus", who="viewer")

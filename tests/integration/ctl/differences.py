@@ -193,7 +193,8 @@ def test_a_shop_system_on_one_host():
         for host in hosts:
             (host.dir / "setup.json").touch()
             host.process.reload()
-        wait_warnings(c, f"Run there: holdfastctl setup --shop-system yes --yes --dir {hosts[1].dir.resolve()}")
+        [warning] = wait_warnings(c, f"Run there: holdfastctl setup --shop-system yes --yes --dir {hosts[1].dir.resolve()}")
+        assert "--shop-system no" in warning
 
 
 def test_a_standby_that_should_vote():
@@ -310,8 +311,11 @@ def test_without_a_cluster():
         operator = ("--cluster-key-file", c.link_keys.credential("operator/o"))
         added = c.ctl_json("key", "add", "a", "viewer", *file, *operator, says="that requires an admin credential")
         c.node(1).stop()
+        keys = pathlib.Path(file[1])
+        keys.write_text(keys.read_text() + keys.read_text().splitlines(True)[-1])  # The line was copied twice.
         c.ctl("key", "remove", added["id"], "--yes", *file, "--timeout", "10m",
               says="cannot check which gateways accept this key: no node responds")
+        assert added["id"] not in keys.read_text()
 
 
 def test_earlier_release():

@@ -97,7 +97,7 @@ def test_hints_name_what_runs_the_gateways():
     configure("gateway", "holdfast-gateway", ":443", "127.0.0.1:8082")
     other = pathlib.Path("/run/shop")
     other.mkdir()
-    assert hint(other).startswith("copy /run/shop/api-keys to each gateway's host")
+    assert hint(other).startswith("reload each gateway that reads /run/shop/api-keys")
     for folder in (ETC, other):
         (folder / "setup.json").write_text("{}")
     assert hint(ETC).startswith("send SIGHUP to holdfastctl serve")  # as in a container

@@ -210,7 +210,8 @@ class OneHost(Case):
         self.ctl("key", "add", "shop-system", "shop")
         keys = (self.dir / "api-keys").read_text()
         for answer in "yes", "no":
-            self.assertEqual(self.setup("--dir", "d", "--shop-system", answer, "--yes").returncode, 0)
+            done = self.setup("--dir", "d", "--shop-system", answer, "--yes")
+            self.assertEqual((done.returncode, "still has a key named shop-system" in done.stderr), (0, answer == "no"))
             self.assertEqual((self.dir / "api-keys").read_text(), keys)
 
     def test_the_shop_key_is_removed_without_its_file(self):
@@ -219,6 +220,7 @@ class OneHost(Case):
         keys.write_text(keys.read_text().rstrip() + " # the web shop")
         (self.dir / "shop-system.key").unlink()
         self.correct("--shop-system", "no")
+        self.assertNotIn("still has a key", self.printed)
         self.assertEqual([line.split()[0] for line in keys.read_text().splitlines()], ["shop", "admin"])
 
     def test_a_shop_system_is_added_later(self):
@@ -333,6 +335,16 @@ class OneHost(Case):
         self.edit("setup.json", "127.0.0.1:8443", "shop.example:8443")
         self.assertIn("is not for shop.example", self.findings("setup")[0]["detail"])
 
+    def test_an_unused_certificate_can_be_renewed_for_new_hosts(self):
+        self.finish(*ONE)
+        shutil.copy(self.dir / "tls.pem", self.dir / "own.pem")
+        self.edit("gateway.ini", "/tls.pem", "/own.pem")
+        Authority(self.folder / "authority").issue(str(self.folder / "a.crt"), str(self.folder / "a.key"),
+                                                   begins_in_s=-9 * DAY_S, expires_in_s=-DAY_S)
+        (self.dir / "tls.pem").write_text((self.folder / "a.key").read_text() + (self.folder / "a.crt").read_text())
+        self.assertEqual(self.correct(), set())
+        self.assertIn("tls.pem", self.correct("--certificate", "self-signed"))
+
     def test_a_renewal_is_undone_only_on_request(self):
         authority = Authority(self.folder / "authority")
         files = str(self.folder / "a.crt"), str(self.folder / "a.key")
@@ -354,9 +366,11 @@ class OneHost(Case):
         authority.issue(*files, begins_in_s=-9 * DAY_S, expires_in_s=10 * DAY_S)
         self.assertEqual(self.correct(), set())
         self.assertEqual(self.correct(*flag), {"tls.pem", "tls.pem.1"})
+        self.assertIn("is older or expires earlier", self.printed)
         with open(files[0], "a", encoding="utf-8") as chain:
             chain.write(pathlib.Path(authority.file).read_text(encoding="utf-8"))
         self.assertEqual(self.correct(*flag), {"tls.pem", "tls.pem.2"})
+        self.assertNotIn("is older or expires earlier", self.printed)
 
         # A renewal that was written to both places does not undo the next one.
         renew_in_place()

@@ -341,7 +341,9 @@ static void check_shop_system(struct comparison *c, const Holdfast__ConnectedGat
             gateway_append_host(&c->sentence, g);
             text_appendf(&c->sentence, " does not serve a shop system, although one on ");
             gateway_append_host(&c->sentence, c->gateways.items[i]);
-            text_appendf(&c->sentence, " does");
+            text_appendf(&c->sentence, " does. If you no longer have a shop system, run "
+                                       "holdfastctl setup --shop-system no on the second host. "
+                                       "Otherwise the first host needs the change");
             (void)append_setup(c, g->report->setup_dir, " --shop-system yes");
             warn(c);
             return;

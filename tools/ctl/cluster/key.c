@@ -173,8 +173,9 @@ static void hint_reload(const char *path, const char *elsewhere)
             "systemctl reload holdfast-gateway; if other hosts run gateways, %s and do the same",
             elsewhere);
     } else {
-        ctl_hint("copy %s to each gateway's host and run there: systemctl reload holdfast-gateway",
-                 path);
+        ctl_hint(
+            "reload each gateway that reads %s; if a gateway has its own file, %s and reload it",
+            path, elsewhere);
     }
 }
 
@@ -282,7 +283,7 @@ static enum ctl_exit show_key(struct ctl *ctl, const char *path, const struct ke
     }
     ctl_say("copy the key now: it will not be shown again. A gateway accepts it once it has the "
             "updated file and has been reloaded");
-    hint_reload(path, "add the last line of this file to theirs");
+    hint_reload(path, "add the last line of this file there unless it is present,");
     return CTL_OK;
 }
 
@@ -353,11 +354,13 @@ enum ctl_exit keys_remove(struct ctl *ctl)
     json_t *removed = NULL;
     size_t size = before.len;
     for (const char *at = text_cstring(&before); next_line(&at, &raw, &line);) {
-        if (line.name[0] != '\0' && removed == NULL && strlen(id) >= KEY_ID_SIZE - 1 &&
-            strncasecmp(line.digest, id, strlen(id)) == 0) {
+        bool is_match = line.name[0] != '\0' && strlen(id) >= KEY_ID_SIZE - 1 &&
+                        strncasecmp(line.digest, id, strlen(id)) == 0;
+        if (is_match && removed == NULL) {
             removed = record_of(&line);
             removed_line = line;
-        } else {
+        }
+        if (!is_match || strcasecmp(line.digest, removed_line.digest) != 0) {
             text_append_str(&after, raw);
         }
     }

@@ -192,7 +192,8 @@ static bool prepare_growing(struct setup *s)
     if (installed.origin != ORIGIN_MISSING && !installed.is_valid) {
         ctl_say("the certificate in %s is damaged or expired, so the new hosts would refuse it",
                 files_path(s, SETUP_CERTIFICATE).text);
-        ctl_hint("renew it on this host first: see docs/operations/https.md");
+        ctl_hint("renew it on this host first: run setup with --certificate and valid files, or "
+                 "with --certificate self-signed");
         return false;
     }
     bool is_self_signed = installed.origin == ORIGIN_SELF_SIGNED;

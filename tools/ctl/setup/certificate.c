@@ -311,14 +311,17 @@ static bool is_pending(const struct setup *s)
     }
     const struct certificate_state installed = certificate_inspect(s);
     bool is_changed = answers_is_changed(s, "certificate");
+    /* New hosts get tls.pem even if this gateway does not use it, so the flag must be able to renew it. */
+    bool is_needed = is_in_use(s) || (answers_is_given(s, "certificate") && !installed.is_valid &&
+                                      installed.origin != ORIGIN_MISSING);
     if (s->certificate == CERTIFICATE_FILE) {
-        return is_changed || (is_in_use(s) && needs_files(s, &installed));
+        return is_changed || (is_needed && needs_files(s, &installed));
     }
     if (is_changed && s->certificate == CERTIFICATE_SELF_SIGNED &&
         installed.origin != ORIGIN_SELF_SIGNED) {
         return true;
     }
-    return is_in_use(s) && needs_self_signed(s, &installed);
+    return is_needed && needs_self_signed(s, &installed);
 }
 
 bool certificate_is_replaced(const struct setup *s)
@@ -346,6 +349,19 @@ static void warn_of_unused_files(const struct setup *s)
     }
 }
 
+/* Changed files win, because they may hold the replacement for a leaked key. */
+static void warn_of_older_files(const struct setup *s, const struct certificate_state *installed)
+{
+    const struct certificate_state source =
+        certificate_inspect_files(s, s->chain_file, s->key_file);
+    if (installed->is_valid && installed->origin != ORIGIN_SELF_SIGNED &&
+        (installed->begins_ms > source.begins_ms || installed->expires_ms > source.expires_ms)) {
+        ctl_say("warning: the certificate in %s is older or expires earlier than the one in %s, "
+                "which it replaces",
+                s->chain_file, files_path(s, SETUP_CERTIFICATE).text);
+    }
+}
+
 bool certificate_check_installed(const struct setup *s)
 {
     const struct setup_path path = files_path(s, SETUP_CERTIFICATE);
@@ -359,6 +375,9 @@ bool certificate_check_installed(const struct setup *s)
         struct text pem = TEXT_INIT;
         bool good = certificate_provide(s, &pem);
         text_close(&pem);
+        if (good && s->certificate == CERTIFICATE_FILE) {
+            warn_of_older_files(s, &installed);
+        }
         return good;
     }
     if (!is_in_use(s) || certbot_is_pending(s)) {

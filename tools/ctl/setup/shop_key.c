@@ -97,7 +97,19 @@ static bool add_key(struct setup *s, const char *keys, const char *line)
     return good;
 }
 
-/* Other keys of the same name are the administrator's, and stay. */
+static bool has_caller(const char *keys)
+{
+    for (const char *line = keys; line != NULL; line = strchr(line, '\n')) {
+        line += strspn(line, " \t\n");
+        if (strcspn(line, " \t\n") == strlen(CALLER) &&
+            strncmp(line, CALLER, strlen(CALLER)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Other keys of the same name may be the administrator's, and stay. */
 static bool remove_key(struct setup *s, const char *keys, const char *line)
 {
     struct text changed = TEXT_INIT;
@@ -105,6 +117,12 @@ static bool remove_key(struct setup *s, const char *keys, const char *line)
                 files_rewrite(s, "api-keys", text_cstring(&changed));
     if (good) {
         (void)unlink(files_path(s, SETUP_SHOP_KEY).text);
+    }
+    if (good && has_caller(text_cstring(&changed))) {
+        ctl_say("warning: %s still has a key named " CALLER ", which setup does not recognize",
+                files_path(s, "api-keys").text);
+        ctl_hint("if it is no longer needed, find its ID with holdfastctl key list, and run "
+                 "holdfastctl key remove ID");
     }
     text_close(&changed);
     return good;
