@@ -310,7 +310,7 @@ def test_commands_of_the_ordering_guide(stage):
     stage.put_sku("guide-sku", 1)
     stage.put_sale("guide-sale", ["guide-sku"])
     results = run_commands_of(stage, "guides/ordering.md", "guide-sale", "guide-sku")
-    placed, sku, by_id, listed, request, eligibility = (response for _, response in results)
+    eligibility, placed, by_id, listed, request, sku = (response for _, response in results)
     assert (sku["reserved"], eligibility["granted"], placed["status"]) == (1, True, "pending_payment"), results
     assert by_id.get("subject") == "order" or "order_id" in by_id, by_id  # the guide's order id is only an example
     assert [order["order_id"] for order in listed["items"]] == [placed["order_id"]], listed

@@ -15,6 +15,8 @@ from cluster import Cluster
 from holdfastctl import REFUSED, USAGE
 from openapi_schema import Description
 
+TUTORIAL = harness.ROOT / "docs/start.md"
+CARTS_GUIDE = harness.ROOT / "docs/guides/catalogue.md"
 GUIDE = harness.ROOT / "docs/guides/shop-system.md"
 MEMBERS_ONLY = ("--eligibility-required", "--eligibility-granted-by", "shop")
 
@@ -76,25 +78,42 @@ class Shop:
         return {row["user_id"] for row in self.ctl("eligibility", "list", "--sale", sale, "--all")}
 
 
+def blocks(markdown, language="sh"):
+    return re.findall(rf"^```{language}\n(.*?)^```$", markdown, re.M | re.S)
+
+
+def guide_sections(page, *headings):
+    return "".join(page.read_text().split(f"\n## {heading}\n")[1].partition("\n## ")[0] for heading in headings)
+
+
 def test_guide(shop):
+    """tutorial.py runs these examples with the demo's admin key. Here they get a shop key and the public listener."""
     shop.sale("launch", 5, "--open-to-all", "now", sku="phone-x", price=79900)
+    for sku in ("tea", "teapot"):
+        shop.ctl("sku", "put", sku)
+        shop.ctl("sku", "adjust", sku, "+5")
+    shop.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
     c = shop.cluster
-    script = "".join(re.findall(r"^```sh\n(.*?)^```$", GUIDE.read_text(), re.M | re.S))
-    environment = {"PATH": f"{c.holdfastctl.parent}:{os.environ['PATH']}", "SHOP_KEY": shop.stage.keys["shop"],
-                   "HOLDFAST_URL": shop.stage.url("public"), "HOLDFAST_ENDPOINTS": ",".join(c.endpoints()),
+    functions, = (block[block.index("post() {"):] for block in blocks(TUTORIAL.read_text()) if "post() {" in block)
+    guide = guide_sections(CARTS_GUIDE, "Change or release a cart") + guide_sections(
+        GUIDE, "Prices in a cart", "Extend the deadline", "Confirm the payment", "Refund an order with prices",
+        "Invite a list of members")
+    environment = {"PATH": f"{c.holdfastctl.parent}:{os.environ['PATH']}", "KEY": shop.stage.keys["shop"],
+                   "API": shop.stage.url("public"), "HOLDFAST_ENDPOINTS": ",".join(c.endpoints()),
                    "HOLDFAST_CLUSTER_KEY_FILE": c.link_keys.admin()}
-    done = subprocess.run(["sh", "-ec", script], env=environment, cwd=shop.stage.folder, capture_output=True, text=True,
-                          timeout=60, check=False)
+    done = subprocess.run(["sh", "-ec", functions + "".join(blocks(guide))], env=environment, cwd=shop.stage.folder,
+                          capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 0, done
-    assert re.search(r"^```json\n(.*)\n", GUIDE.read_text(), re.M)[1] in done.stdout, done.stdout
-    orders = {o["user_id"]: o for o in shop.ctl("order", "list", "--sale", "launch")}
-    expect(orders["alice"], status="refunded", amount=80390, refunded_amount=80390)
-    expect(orders["bob"], status="cancelled")
-    expect(shop.get("/v1/skus/phone-x"), available=5)
+    assert blocks(guide, "json")[0].strip() in done.stdout, done.stdout
+    orders = {o["user_id"]: o for o in reversed(shop.ctl("order", "list", "--sale", "shop"))}  # each user's newest
+    expect(orders["bob"], status="refunded", amount=4290, refunded_amount=4290)
+    expect(orders["guest"], status="cancelled")
+    for sku in ("tea", "teapot"):
+        expect(shop.get(f"/v1/skus/{sku}"), available=5)
     assert shop.eligible("launch") >= {"carol", "dan", "erin", "frank"}
     ids = {o["id"] for o in orders.values()}
     log = [(e["action"], e["person"], e["credential"]) for e in reversed(shop.ctl("audit-log", "--all")) if e["subject"] in ids]
-    actions = ("order.extend", "order.cancel", "order.refund")
+    actions = ("order.cancel", "order.extend", "order.refund")
     assert log == [(action, "shop", "shop/one") for action in actions], log
 
 

@@ -5,7 +5,7 @@
 
 A code block marked `sh` holds commands, and a `text` or `json` block directly after it holds their output. Each page runs
 in one shell on a terminal. Both use the same cluster, as they do for a reader who follows the README and then the tutorial.
-The first examples of the guides that no other test reads then run on that cluster too, and the whole of catalogue.md.
+The guides to carts and drops then run on that cluster too, and so do the first examples of guides that no other test reads.
 
 Only the commands in INSTALLATION are left out. The cluster that ./tools/demo would leave running is started from BUILD,
 without the simulated sales; sale_kill.py covers the one in which the leader is killed.
@@ -24,7 +24,8 @@ from demo_cluster import DEMO, ENVIRONMENT, ctl, demo
 
 BUILD = harness.build()
 README, TUTORIAL = harness.ROOT / "README.md", harness.ROOT / "docs/start.md"
-CATALOGUE = harness.ROOT / "docs/guides/catalogue.md"
+GUIDES = harness.ROOT / "docs/guides"
+CI_HEADING = "## Run holdfast in your automated tests"
 INSTALLATION = {"./tools/demo", "./integrations/demo", "./tools/test", "./tools/package", "sudo apt install ./holdfast_*.deb",
                 "sudo holdfastctl setup"}
 ENTER_DEMO = ". .demo/env; PATH=$PWD/build-demo/tools/ctl:$PATH\n"
@@ -55,12 +56,22 @@ def read_steps(markdown):
     return steps
 
 
-def read_catalogue_steps():
-    """The guide sends its reader to another page before the first shipment."""
-    before, _, after = CATALOGUE.read_text().partition("## Ship a cart")
+def read_tutorial_steps():
+    """Until the next release, the tutorial sends its reader to another page to raise the data format."""
+    before, link, after = TUTORIAL.read_text().partition("(operations/upgrade.md#try-the-next-data-format)")
+    if not link:
+        return read_steps(before)
     upgrade = (harness.ROOT / "docs/operations/upgrade.md").read_text()
     raise_format = read_steps(upgrade.partition("### Try the next data format")[2])[0]
     return [*read_steps(before), raise_format, *read_steps(after)]
+
+
+def save_programs(markdown, folder):
+    """Saves each Python block under the name in its first line, as the reader does. Returns the page without them."""
+    program = re.compile(r"^```python\n(# (\S+) .*?)^```$", re.MULTILINE | re.DOTALL)
+    for text, name in program.findall(markdown):
+        pathlib.Path(folder, name).write_text(text)
+    return program.sub("", markdown)
 
 
 def without_installation(commands):
@@ -129,16 +140,31 @@ def follow_guide(guide, folder, order=None):
     run_steps(guide, steps, folder, ENTER_DEMO)
 
 
+def follow_carts_and_drops(folder, shell):
+    """`shell` is the tutorial's block that loads the cluster's addresses and defines `post` and `field`."""
+    sections = {
+        "catalogue.md": (GUIDES / "catalogue.md").read_text(),
+        "ordering.md": save_programs((GUIDES / "ordering.md").read_text(), folder),
+        "shop-system.md": (GUIDES / "shop-system.md").read_text().partition(CI_HEADING)[0],
+        "warehouse.md": (GUIDES / "warehouse.md").read_text().partition("## Two warehouses")[2].partition("\n## ")[0],
+    }
+    for guide, markdown in sections.items():
+        steps = read_steps(markdown)
+        assert any(step.output for step in steps), f"{guide} shows no output"
+        run_steps(guide, steps, folder, shell)
+
+
 def follow_guides(folder):
     follow_guide("warehouse.md", folder)
     follow_guide("sale-page.md", folder)
     assert len(ctl("sale", "get", "pulli")["offers"]) == 3
 
-    paid, = ctl("order", "list", "--sale", "mug-sale")
+    paid, = ctl("order", "list", "--sale", "mug-sale", "--user", "bob")
+    assert ctl("sku", "get", "mug")["available"] == 0
     follow_guide("support.md", folder, paid["id"])
-    assert ctl("sku", "get", "mug")["available"] == 100
+    assert ctl("sku", "get", "mug")["available"] == 1
 
-    for guide in ("ordering.md", "token-claims.md", "waiting-line.md"):
+    for guide in ("token-claims.md", "waiting-line.md"):
         follow_guide(guide, folder)
     sale = DEMO.expect(200, "GET", "/v1/sales/launch?consistency=strong", who="admin", listener="admin").json
     assert sale["token_claims"] == [{"name": "captcha_at", "max_age_ms": 600000}], sale
@@ -159,17 +185,18 @@ def test_commands():
         for name, target in {".demo": "demo", "build-demo": BUILD, "examples": harness.ROOT / "examples"}.items():
             os.symlink(target, os.path.join(folder, name))
         follow(README, read_steps(README.read_text()), folder)
-        *steps, stop = read_steps(TUTORIAL.read_text())
+        *steps, stop = read_tutorial_steps()
         follow(TUTORIAL, steps, folder)
+        shell, = (step.commands for step in steps if "post() {" in step.commands)
+        follow_carts_and_drops(folder, shell)
         follow_guides(folder)
         check_checkout_settings(folder)
-        run_steps(CATALOGUE, read_catalogue_steps(), folder, ENTER_DEMO)
         run_steps(TUTORIAL, [stop], folder, ENTER_DEMO)
 
 
 def test_script_for_a_shops_tests():
     """The shop's tests can order with the new key, their exit status is kept, and the cluster is deleted."""
-    section = (harness.ROOT / "docs/guides/ordering.md").read_text().partition("## Run holdfast in your automated tests")[2]
+    section = (GUIDES / "shop-system.md").read_text().partition(CI_HEADING)[2]
     step, = read_steps(section)
     cart = json.dumps({"sale_id": "shop", "user_id": "ann", "lines": [{"sku": "mug", "quantity": 1}]})
     with tempfile.TemporaryDirectory() as folder:
