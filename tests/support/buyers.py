@@ -1,6 +1,6 @@
 """What tests of the sale page are made of: buyers with real clicks in headless Chromium, and a shop with a checkout.
 
-The shop verifies order tokens with the code of docs/guides/checkout.md, and reports payments as a payment platform does.
+The shop verifies order tokens with the code of docs/guides/sale-page.md, and reports payments as a payment platform does.
 """
 import contextlib
 import functools
@@ -69,7 +69,7 @@ class Shop:
 
     def __init__(self, stage):
         self.paid = []
-        text = (harness.ROOT / "docs/guides/checkout.md").read_text()
+        text = (harness.ROOT / "docs/guides/sale-page.md").read_text()
         code = {}
         exec(re.search(r"```python\n# order_token.py\n(.*?)```", text, re.DOTALL)[1], code)
         shop = self

@@ -27,7 +27,7 @@ from clusters.nginx_cache import RULES
 from processes import PATIENCE_S, Process, free_port, wait
 
 EXAMPLE = harness.ROOT / "packaging/examples/nginx/holdfast.conf"
-GUIDE = harness.ROOT / "docs/guides/sale-page.md"
+GUIDE = harness.ROOT / "docs/reference/sale-page.md"
 SHOPS = ("https://one.example", "https://two.example")
 POLL = {"Cache-Control": "no-cache", "Pragma": "no-cache"}  # as a browser sends it
 

@@ -173,7 +173,9 @@ def follow_guides(folder):
 
 def check_checkout_settings(folder):
     """The gateway accepts the secret and the settings of the guide. Only the secret's folder and owner differ here."""
-    section = first_section("checkout.md").replace("/etc/holdfast", folder).replace(" -o holdfast-gateway", "")
+    page = (harness.ROOT / "docs/guides/sale-page.md").read_text()
+    section = page.partition("### 1. Configure the checkout URL")[2].partition("\n### ")[0]
+    section = section.replace("/etc/holdfast", folder).replace(" -o holdfast-gateway", "")
     blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```$", section, re.MULTILINE | re.DOTALL))
     pathlib.Path(folder, "checkout.ini").write_text(blocks["ini"])
     check = "build-demo/gateway/holdfast-gateway --config checkout.ini --check-config"
