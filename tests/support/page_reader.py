@@ -3,7 +3,7 @@
 Each block of the page is used in order, where and how the line above it says to a reader:
 
     On host 1:   On each host:   On the database host, in `psql`:     with commands (sh) or statements (sql)
-    On hosts 2 and 3:                                                 with commands
+    On hosts 2 and 3:   On the host:   (which is host 1)              with commands
     … exits with status 1. On host 1:                                 with a command that must end so
     On host 1, `/etc/holdfast/node.ini`:                              with a file's content (ini)
     The last command shows:                                           with what it must have printed (text)
@@ -23,6 +23,7 @@ import hosts
 from built_package import ROOT, Failure
 
 MANUAL_SETUP = ROOT / "docs/operations/manual-setup.md"
+DEPLOY, CLUSTER = ROOT / "docs/operations/deploy.md", ROOT / "docs/operations/cluster.md"
 NODES, DATABASE = ("10.0.0.1", "10.0.0.2", "10.0.0.3"), "10.0.0.9"
 NAMES = ("one", "two", "three")
 DOMAIN = "shop.example"  # resolves to host 1
@@ -38,12 +39,24 @@ def blocks(page: str) -> "list[tuple[int, str, str, str]]":
     return found
 
 
-def without_section(page: str, heading: str) -> str:
-    """The other lines keep their numbers."""
-    section = re.search(rf"^## {heading}\n.*?(?=^## |\Z)", page, re.MULTILINE | re.DOTALL)
+def find_section(page: str, heading: str) -> "re.Match[str]":
+    """A section of level 2 or 3, with its subsections."""
+    section = re.search(rf"^(###?) {heading}\n.*?(?=^(##|\1) |\Z)", page, re.MULTILINE | re.DOTALL)
     if not section:
         raise Failure(f"the page has no section {heading!r}")
-    return page.replace(section[0], "\n" * section[0].count("\n"))
+    return section
+
+
+def without_section(page: str, heading: str) -> str:
+    """The other lines keep their numbers."""
+    section = find_section(page, heading)[0]
+    return page.replace(section, "\n" * section.count("\n"))
+
+
+def only_section(page: str, heading: str) -> str:
+    """Its lines keep their numbers."""
+    section = find_section(page, heading)
+    return "\n" * page.count("\n", 0, section.start()) + section[0]
 
 
 def compare(shown: str, printed: str) -> None:
@@ -102,6 +115,8 @@ class Reader:
             return self.nodes
         if re.search(r"\bon the database host\b.*:$", above, re.IGNORECASE):
             return [self.database]
+        if re.search(r"\bOn the host:$", above):
+            return self.nodes[:1]
         named = re.search(r".*\bon hosts? (\d(?: and \d)?)\b.*:$", above, re.IGNORECASE)
         if not named:
             raise Failure(f"a reader is not told where to do this: {above!r}")
@@ -111,8 +126,7 @@ class Reader:
         """The shell commands of a section, once for each host that runs them."""
         text = page.read_text(encoding="utf-8")
         return sum(len(self.where(above)) * len(re.split(r"\n|;|&&|\|", content.replace("\\\n", "").strip()))
-                   for _, above, language, content in set(blocks(text)) - set(blocks(without_section(text, heading)))
-                   if language == "sh")
+                   for _, above, language, content in blocks(only_section(text, heading)) if language == "sh")
 
     def follow(self, above: str, language: str, content: str) -> None:
         file = re.search(r".*`(/[^`]+)`.*:$", above)  # the last path in the line
@@ -140,6 +154,22 @@ class Reader:
         text = page.read_text(encoding="utf-8")
         for heading in [words.removeprefix("## ") for words in skipped if words.startswith("## ")]:
             text = without_section(text, heading)
+        self.follow_blocks(page, text, skipped, after_each)
+        self.expect_green_audit(page)
+
+    def follow_sections(self, *sections: "tuple[pathlib.Path, str]",
+                        after_each: typing.Callable[[], None] = lambda: None) -> None:
+        """Follows only these sections, each given as its page and its heading."""
+        self.audit = ""
+        for page, heading in sections:
+            self.follow_blocks(page, only_section(page.read_text(encoding="utf-8"), heading), (), after_each)
+        self.expect_green_audit(sections[-1][0])
+
+    def set_up_three_hosts(self) -> None:
+        self.follow_sections((CLUSTER, "Set up three hosts"), (DEPLOY, "Sell something"))
+
+    def follow_blocks(self, page: pathlib.Path, text: str, skipped: "tuple[str, ...]",
+                      after_each: typing.Callable[[], None]) -> None:
         for number, above, language, content in blocks(text):
             if above.startswith(skipped):
                 continue
@@ -150,6 +180,8 @@ class Reader:
                 raise Failure(f"{page}:{number}: {e}") from None
             print(f"{page.name}:{number}: {above[-60:]} {time.monotonic() - begun:.1f} s", flush=True)
             after_each()
+
+    def expect_green_audit(self, page: pathlib.Path) -> None:
         if "audit: all green" not in self.audit:
             raise Failure(f"{page} does not lead to a green audit:\n{self.audit}")
 

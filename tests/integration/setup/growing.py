@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Carries out docs/operations/growing.md while buyers order: growing.py BUILD|PACKAGE.deb
+"""Grows to three hosts by docs/operations/cluster.md while buyers order: growing.py BUILD|PACKAGE.deb
 
 No order is lost or doubled. Afterwards the shop sells without its first host, and survives the loss of all hosts. The
 backup is not in its default directory, unlike in the other tests. Exit status 77: this machine cannot run the test.
@@ -7,10 +7,10 @@ backup is not in its default directory, unlike in the other tests. Exit status 7
 import sys
 
 import harness  # noqa: F401
-from built_package import ROOT, run_with_package
+from built_package import run_with_package
 from installation import disaster, upkeep
 from installation.shop import Buyers, Shop, ctl, expect
-from page_reader import DOMAIN, Reader
+from page_reader import CLUSTER, DOMAIN, Reader
 
 BACKUP = "/mnt/backup"
 
@@ -36,7 +36,7 @@ def test(folder, package):
     reader.output(f"apt install ./holdfast_*.deb; holdfastctl setup --domain {DOMAIN} --backup-dir {BACKUP} --yes")
     shop = Shop.after_setup(reader)
     with Buyers(shop, reader.nodes[:1]) as buyers:
-        reader.follow_page(ROOT / "docs/operations/growing.md", after_each=lambda: buyers.wait_for(5))
+        reader.follow_sections((CLUSTER, "Grow from one host to three"), after_each=lambda: buyers.wait_for(5))
         roles = [member["role"] for member in ctl(reader, "member list")]
         expect(roles == ["voter"] * 3, roles)
         buyers.gateways = reader.nodes

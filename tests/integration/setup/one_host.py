@@ -9,19 +9,20 @@ Exit status 77: this machine cannot run the test.
 import sys
 
 import harness  # noqa: F401
-from built_package import ROOT, run_with_package
+from built_package import run_with_package
 from installation import disaster, notices, upkeep
 from installation.shop import Shop, expect
-from page_reader import NODES, Reader
+from page_reader import DEPLOY, NODES, Reader
 
-PAGE = ROOT / "docs/operations/deploy.md"
+# These sections need a certificate authority, a terminal or another machine.
+NOT_RUN = ("## Get a real certificate", "## Keep copies off the host")
 
 
 def install(folder, package):
     reader = Reader(folder, package, NODES[:1], database="")
-    commands = reader.count_commands(PAGE, "One host")
+    commands = reader.count_commands(DEPLOY, "Install")
     expect(commands == 2, f"the page needs {commands} commands")
-    reader.follow_page(PAGE, skipped=("## Three hosts",))
+    reader.follow_page(DEPLOY, skipped=NOT_RUN)
     return reader, Shop.after_setup(reader)
 
 

@@ -12,14 +12,13 @@ import sys
 
 import harness  # noqa: F401
 import hosts
-from built_package import ROOT, run_with_package
+from built_package import run_with_package
 from certificates import DAY_S, Authority
 from installation import upkeep
 from installation.shop import SALE, SKU, Buyers, Shop, ctl, expect, query
-from page_reader import DOMAIN, Reader
+from page_reader import CLUSTER, DOMAIN, Reader
 from processes import wait_until
 
-DEPLOY, REPLACING = ROOT / "docs/operations/deploy.md", ROOT / "docs/operations/replacing.md"
 BACKUP = "/var/lib/holdfast-backup"
 JSON = {"Content-Type": "application/json"}
 
@@ -130,11 +129,11 @@ def check_new_host(reader, shop, buyers, new, node):
 def replace_third_host(reader, shop, buyers):
     old = reader.nodes[2]
     new = lose(reader, buyers, old, "four", "10.0.0.4")
-    commands = reader.count_commands(REPLACING, "Replace it")
+    commands = reader.count_commands(CLUSTER, "Replace it")
     expect(commands <= 3, f"the page needs {commands} commands")
     restarts = f"systemctl show -p MainPID {' '.join(upkeep.UNITS)}"
     before = reader.output(restarts)
-    reader.follow_page(REPLACING)
+    reader.follow_sections((CLUSTER, "Replace a host"))
     expect(reader.output(restarts) == before, "a service was restarted")
     reader.nodes[2] = new
     check_new_host(reader, shop, buyers, new, 13)
@@ -163,7 +162,7 @@ def replace_first_host(reader, shop, buyers):
 
 def test(folder, package):
     reader = Reader(folder, package)
-    reader.follow_page(DEPLOY, skipped=("## One host",))
+    reader.set_up_three_hosts()
     shop = CartShop.after_setup(reader)
     check_backend_key(reader, shop)
     with Buyers(shop, list(reader.nodes)) as buyers:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three hosts, by at most eight commands of docs/operations/deploy.md: three_hosts.py BUILD|PACKAGE.deb
+"""Three hosts, by at most eight commands of docs/operations/cluster.md: three_hosts.py BUILD|PACKAGE.deb
 
 The shop sells over HTTPS and gets its webhooks, also after reboots and an upgrade. Then all hosts are destroyed, and the
 backup is restored as backup-and-restore.md says. Exit status 77: this machine cannot run the test.
@@ -7,19 +7,17 @@ backup is restored as backup-and-restore.md says. Exit status 77: this machine c
 import sys
 
 import harness  # noqa: F401
-from built_package import ROOT, run_with_package
+from built_package import run_with_package
 from installation import disaster, upkeep
 from installation.shop import Shop, expect
-from page_reader import Reader
-
-PAGE = ROOT / "docs/operations/deploy.md"
+from page_reader import CLUSTER, Reader
 
 
 def test(folder, package):
     reader = Reader(folder, package)
-    commands = reader.count_commands(PAGE, "Three hosts")
+    commands = reader.count_commands(CLUSTER, "Set up three hosts")
     expect(0 < commands <= 8, f"the page needs {commands} commands")
-    reader.follow_page(PAGE, skipped=("## One host",))
+    reader.set_up_three_hosts()
     shop = Shop.after_setup(reader)
     upkeep.withstand(reader, shop)
     restored = disaster.lose_all_hosts(reader, shop, skipped=(disaster.HAS_ADDRESSES, disaster.HAS_GROWN))

@@ -417,7 +417,7 @@ def friday(week):
 
 
 def saturday(week):
-    """membership.md: a host is lost for good and replaced, another one moves to a new address with its data."""
+    """cluster.md: a host is lost for good and replaced, another one moves to a new address with its data."""
     lost = week.nodes[2]
     lost.destroy()
     week.load.wait_for(20)
