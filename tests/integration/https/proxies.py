@@ -169,7 +169,7 @@ def check(name, disturb):
         assert status_of(proxy.order(BUYERS)) == 201
 
 
-# A visitor who does not read stalls a shared connection within HAProxy, which is why proxy.md advises against sharing.
+# A visitor who does not read stalls a shared connection within HAProxy, which is why gateways.md advises against sharing.
 DISTURBANCES = {
     "haproxy": (headers, uploads, unread),
     "haproxy_sharing": (headers, uploads, resets),

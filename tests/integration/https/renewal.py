@@ -1,4 +1,4 @@
-"""Carries out the certbot section of docs/operations/https.md against pebble, while orders are placed: renewal.py BUILD
+"""Carries out the certbot section of docs/operations/gateways.md against pebble, while orders are placed: renewal.py BUILD
 
 The gateway runs as its unit says, on a host of its own (hosts.py), from which nothing else can be reached. Needs root.
 """
@@ -18,7 +18,7 @@ from cluster import Cluster, Load
 from installation.pebble import start_pebble
 from processes import wait_until
 
-PAGE = harness.ROOT / "docs/operations/https.md"
+PAGE = harness.ROOT / "docs/operations/gateways.md"
 
 
 def run(host, script):
@@ -67,7 +67,7 @@ def check_installed(host, stage, load):
 
 
 def follow_page(host, build):
-    section = PAGE.read_text().split("\n## Get a certificate with certbot\n")[1].split("\n## ")[0]
+    section = PAGE.read_text().split("\n### Get a certificate with certbot\n")[1].split("\n### ")[0]
     prepare, listen, start, obtain, renew = re.findall(r"(?ms)^```\w+\n(.*?)^```$", section)
     start_pebble(host)
     with Cluster(build, nodes=1, gateway=False) as cluster:

@@ -162,7 +162,7 @@ def check_page(keeper):
 
 
 def check_second_name(keeper):
-    page = (ROOT / "docs/operations/https.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/operations/gateways.md").read_text(encoding="utf-8")
     keeper.output(blocks(page.split("### A second host name")[1])[0][3])
     sign_in = "https://checkout.shop.example/shop/sign-in?sale="
     keeper.wait_for(f"{CURL} {sign_in}drop && {CURL} https://shop.example/s/drop | grep -F {sign_in}")

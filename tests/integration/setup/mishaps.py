@@ -166,7 +166,7 @@ def keep_selling(admin):
 
 
 def share_the_port(admin):
-    """setup reloads and restarts the instances of workers.md, and never starts the unit that conflicts with them."""
+    """setup reloads and restarts the instances of gateways.md, and never starts the unit that conflicts with them."""
     pids = "systemctl show -p MainPID -p ActiveState holdfast-gateway holdfast-gateway@8085 holdfast-gateway@8086"
     admin.run("systemctl disable --now holdfast-gateway; systemctl enable --now holdfast-gateway@8085 holdfast-gateway@8086")
     admin.wait_for("curl -sf http://127.0.0.1:8085/readyz && curl -sf http://127.0.0.1:8086/readyz")

@@ -54,7 +54,7 @@ class ManualReader(Reader):
             holdfastctl backup verify /var/lib/holdfast-backup""")
 
     def share_port(self, where: "list[hosts.Host]") -> None:
-        """Two instances of the template of workers.md take the place of the gateway, and give it back."""
+        """Two instances of the template of gateways.md take the place of the gateway, and give it back."""
         self.do(where, "systemctl start holdfast-gateway@8081 holdfast-gateway@8082")
         self.wait_for("curl -sf http://127.0.0.1:8081/readyz && curl -sf http://127.0.0.1:8082/readyz", where)
         self.wait_for('test "$(systemctl is-active holdfast-gateway)" = inactive', where)

@@ -158,8 +158,8 @@ def check_metrics(reader):
 
 
 def check_shared_port(reader):
-    """The gateways of workers.md run beside holdfast-admin."""
-    commands = quote("workers.md", r"systemctl disable .*\n.*")
+    """The gateways of gateways.md run beside holdfast-admin."""
+    commands = quote("gateways.md", r"systemctl disable .*\n.*")
     reader.output(commands)
     for port in re.findall(r"@(\d+)", commands):
         reader.wait_for(f"ss -Hltnp sport = {port} | grep pid=$(systemctl show --value -p MainPID holdfast-gateway@{port}),")
