@@ -151,7 +151,7 @@ static void expect_fits(const struct machine *m, const struct sizes *s)
     assert_null(footprint_judge(&node, true, RESOURCE_MEMORY, m->memory_bytes).cure);
     assert_null(footprint_judge(&node, true, RESOURCE_DISK, m->disk_bytes).cure);
     assert_true(node.trailing_entries >= REPLICA_IN_FLIGHT_MAX); /* a node keeps no fewer */
-    /* disk-full.md, "Choose --low-space" */
+    /* disks.md, "Choose --low-space" */
     assert_true(node.low_space >= 7 * node.segment_size + 2 * node.checkpoint_size);
     assert_true(node.limits.events_max >= node.limits.orders_max);
 
