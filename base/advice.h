@@ -5,7 +5,7 @@
 #define ADVICE_REBUILD                                                                             \
     "Nothing was changed. Run 'holdfastctl node verify DIR' for details, or 'holdfastctl node "    \
     "rebuild DIR' to move this directory aside and refill the node from its peers "                \
-    "(docs/operations/corruption.md)"
+    "(docs/operations/disks.md, Data corruption)"
 
 #define ADVICE_TWO_HISTORIES                                                                       \
     "PostgreSQL has another history, so the nodes were rolled back or copied. Stop them on every " \

@@ -1,5 +1,5 @@
 /* A cart is an ordinary order whose prices come from the shop's request instead of from offers. Since format 8.
- * docs/internals/design/catalogue.md
+ * docs/internals/design/sales.md
  *
  * A gateway cannot tell from an order's ID which kind of sale it belongs to. So the engine makes the checks that depend on the
  * kind, and answers RESULT_INVALID with a detail. Like a gateway's own 400, that answer does not use up the idempotency key. */

@@ -1,4 +1,4 @@
-/* shelf: the units of a SKU that are physically there. Since format 9. docs/internals/design/shelf.md
+/* shelf: the units of a SKU that are physically there. Since format 9. docs/internals/design/stock.md
  *
  *     on_hand = received + withheld - shipped
  *

@@ -8,7 +8,7 @@ on the same account, the body has a type that holdfast ignores. The platforms re
 expects their total, so the module stores them in an SQLite file. It neither verifies signatures nor sends anything:
 payment_adapter.py shows both.
 
-Read docs/reference/payment-rules.md#limitations-of-the-example-translations before you use it.
+Read docs/guides/payments.md#limitations-of-the-example-translations before you use it.
 """
 from __future__ import annotations
 

@@ -20,7 +20,7 @@ metadata:
   name: holdfast
 spec:
   serviceName: holdfast
-  # Scaling does not change the members: see docs/operations/membership.md.
+  # Scaling does not change the members: see docs/operations/cluster.md.
   replicas: 3
   # No node becomes ready alone. rollout-policy.yaml keeps a rollout from stopping a second node.
   podManagementPolicy: Parallel

@@ -1,4 +1,4 @@
-/* catalogue: the options of a catalogue sale. docs/internals/design/catalogue.md */
+/* catalogue: the options of a catalogue sale. docs/internals/design/sales.md */
 #ifndef PROTO_CATALOGUE_H
 #define PROTO_CATALOGUE_H
 

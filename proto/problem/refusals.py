@@ -657,7 +657,7 @@ NOT_NOW = (
             cause="The leader's disk is nearly full, and no other node has more space. The request was not executed. "
                   "Payments, cancellations, refunds, pausing and closing sales, releasing leases and revoking eligibility "
                   "still work.",
-            solution="An administrator must [free disk space](../operations/disk-full.md). Retry after `Retry-After` with "
+            solution="An administrator must [free disk space](../operations/disks.md). Retry after `Retry-After` with "
                      "the same key."),
     Problem("ON_HOLD", 503, "Selling has not resumed after a restore", fields=(RETRY_BY_HAND,),
             cause="The cluster was restored from a backup, and an administrator has not [resumed selling](restore-losses.md) "

@@ -115,7 +115,7 @@ static void take_measurement(struct disk_guard *g)
     bool low = disk_guard_judge(g->low, g->free_bytes, g->limit);
     if (low && !g->low) {
         log_warn("%s: %llu MiB free, less than --low-space %llu MiB: while this node leads, new "
-                 "orders are refused (docs/operations/disk-full.md)",
+                 "orders are refused (docs/operations/disks.md)",
                  g->directory, (unsigned long long)(g->free_bytes >> 20),
                  (unsigned long long)(g->limit >> 20));
     } else if (!low && g->low) {

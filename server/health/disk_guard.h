@@ -17,7 +17,7 @@
  * on leading and refusing. It fills up all the same: the log's next write or segment fails, the
  * process ends (raft/log/wal.h).
  *
- * Everything on the loop's thread. docs/operations/disk-full.md,
+ * Everything on the loop's thread. docs/operations/disks.md,
  * docs/internals/design/storage.md. */
 #ifndef SERVER_DISK_GUARD_H
 #define SERVER_DISK_GUARD_H

@@ -157,7 +157,7 @@ static void warn_moved(const struct node *n)
         strcmp(known.address, own) != 0) {
         log_warn(
             "the cluster knows this node at %s, but its own --member says %s: other nodes connect "
-            "to the first address (docs/operations/membership.md, Change a node's address)",
+            "to the first address (docs/operations/cluster.md, Change a node's address)",
             known.address, own);
     }
 }

@@ -20,7 +20,7 @@ OTHER_USER = "FORBIDDEN (a user names another user)"
 ORDERS = {
     "placeOrder": Doc(
         """
-        Reserves units for a buyer until the payment deadline. The [ordering guide](../guides/ordering.md) has an example.
+        Reserves units for a buyer until the payment deadline. [Carts and stock](../guides/catalogue.md) has an example.
 
         An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait` or is a catalogue.
         It can still be cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
@@ -121,7 +121,7 @@ ORDERS = {
         The time filters apply to the creation time. To find orders that were paid or refunded in a period, query `changed_at`
         in the [`orders` table](sql-columns.md#orders) or consume the [events](../guides/events.md).
 
-        While PostgreSQL or one of [several PostgreSQL servers](../operations/shards.md) is unavailable, two kinds of list
+        While PostgreSQL or one of [several PostgreSQL servers](../operations/postgresql.md) is unavailable, two kinds of list
         remain complete:
 
         - a list with the `sale_id` of a current sale
@@ -171,7 +171,7 @@ ORDERS = {
         [`order_version`](../guides/totals.md#reject-an-outdated-checkout) normally does not replace them.
 
         The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
-        [checkout](../guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. A
+        [checkout](../guides/sale-page.md) and the order can be paid, it also has a `checkout_url` with the current total. A
         retry with the same key gets the stored response, but a new `checkout_url`. The URL is omitted if the gateway cannot
         read the order in time.
         """,

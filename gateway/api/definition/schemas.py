@@ -221,7 +221,7 @@ TOTAL: Fields = {
     "goods_amount!": GOODS_AMOUNT,
     "extras": ORDER_FIELDS["extras"],
 }
-CHECKOUT_URL = field(TEXT, "the URL of [your checkout](../guides/checkout.md) for this order; absent if no checkout is "
+CHECKOUT_URL = field(TEXT, "the URL of [your checkout](../guides/sale-page.md) for this order; absent if no checkout is "
                      "configured, nothing is to be paid, or a payment is under way")
 ORDER_POST: Fields = {
     "sale_id!": "Id",

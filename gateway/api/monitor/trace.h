@@ -1,5 +1,5 @@
 /* trace: where the time of a request went, for a share of them: spans of gateway, leader and followers, a line of
- * OpenTelemetry's JSON (OTLP) each. docs/operations/traces.md says what the spans are. */
+ * OpenTelemetry's JSON (OTLP) each. docs/operations/monitoring.md says what the spans are. */
 #ifndef GATEWAY_TRACE_H
 #define GATEWAY_TRACE_H
 

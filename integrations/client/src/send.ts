@@ -1,4 +1,4 @@
-// Sends one request until it has a definite result, by the rules of docs/guides/ordering.md, "Retry safely".
+// Sends one request until it has a definite result, by the rules of docs/guides/catalogue.md, "Retry safely".
 import { setTimeout as sleep } from "node:timers/promises"
 import { HoldfastError, OutcomeUnknownError } from "./errors.js"
 import type { Schemas } from "./types.js"

@@ -1,5 +1,5 @@
 /* two_histories: stops a cluster whose nodes were put back to an earlier state, for example from a disk snapshot.
- * docs/internals/design/two-histories.md
+ * docs/internals/design/backups.md
  *
  * What it owns: what the leader does when the persister finds another history in PostgreSQL.
  *

@@ -1,4 +1,4 @@
-/* stray_writer: records the events of a history that PostgreSQL did not follow. docs/internals/design/two-histories.md
+/* stray_writer: records the events of a history that PostgreSQL did not follow. docs/internals/design/backups.md
  *
  * A rolled-back cluster's new events have numbers and order IDs that the tables already use, so they can never be written
  * there. These strays go to holdfast.set_aside instead, with the member "stray", where the list of losses finds them.

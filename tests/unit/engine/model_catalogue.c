@@ -1,4 +1,4 @@
-/* The rules of catalogue sales, from docs/internals/design/catalogue.md. */
+/* The rules of catalogue sales, from docs/internals/design/sales.md. */
 #include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
 

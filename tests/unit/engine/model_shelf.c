@@ -1,4 +1,4 @@
-/* Shipments, the units on hand and their counts, from docs/internals/design/shelf.md. */
+/* Shipments, the units on hand and their counts, from docs/internals/design/stock.md. */
 #include <sys/param.h>
 
 #include "proto/format_rules.h"

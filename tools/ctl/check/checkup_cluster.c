@@ -196,7 +196,7 @@ static void append_own_cure(const struct checkup *c, const struct checkup_progra
         checkup_locate_host(name) == 0) {
         text_appendf(cure, "%s --hosts %s --yes", setup.command, shell_word(name));
     } else if (address_is_numeric(host)) {
-        text_appendf(cure, "docs/operations/membership.md, Change a node's address");
+        text_appendf(cure, "docs/operations/cluster.md, Change a node's address");
     } else {
         text_appendf(cure, "map %s to this host's address in /etc/hosts or in your DNS", host);
     }

@@ -1,4 +1,4 @@
-/* The data directory and its file system: docs/operations/sizing.md, disk-full.md. */
+/* The data directory and its file system: docs/operations/sizing.md, disks.md. */
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -23,7 +23,7 @@
 #define WRITE_SIZE     4096                /* the smallest of the log */
 #define WRITES_MS_MAX  3000                /* a slow disk has shown it by then */
 #define SLOW_US        1000                /* sizing.md */
-#define ROOM_FOR_A_NEW (8ull << 30)        /* disk-full.md, How much space */
+#define ROOM_FOR_A_NEW (8ull << 30)        /* disks.md, How much space */
 #define STATE_DIR      "/var/lib/holdfast" /* which systemd creates, and where the service can write */
 
 struct disk_seen {
@@ -152,7 +152,7 @@ static void judge_space(struct checkup *c, const struct checkup_program *node,
                *set = checkup_value(node, "low-space");
     uint64_t low = 0, free_mib = seen->free_bytes >> 20;
     (void)option_parse_size(set != NULL ? set : "0", &low);
-    const char *cure = "free or add disk space: docs/operations/disk-full.md, How much space";
+    const char *cure = "free or add disk space: docs/operations/disks.md, How much space";
     if (seen->free_bytes < low) {
         checkup_tell(c, VERDICT_WRONG, SUBJECT, cure,
                      "%s has %" PRIu64 " MiB free, less than low-space (%s): orders are refused",

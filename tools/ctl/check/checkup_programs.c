@@ -158,7 +158,7 @@ static void report_certificate(struct checkup *c, const char *loaded, const char
 {
     if (expiring[0] != '\0') {
         checkup_tell(c, strstr(expiring, "expired") != NULL ? VERDICT_WRONG : VERDICT_WARNING,
-                     "certificate", "renew it; see docs/operations/https.md", "%s", expiring);
+                     "certificate", "renew it; see docs/operations/gateways.md", "%s", expiring);
     } else if (loaded[0] != '\0') {
         checkup_tell(c, VERDICT_OK, "certificate", NULL, "holdfast-gateway %s", loaded);
     }

@@ -24,10 +24,10 @@ static const struct ctl_command rows[] = {
      "and restarts the services concerned. Without options, it repairs what it has set up.\n"
      "\n"
      "With several --hosts, it only writes one bundle for each host into the current directory.\n"
-     "Each host then runs setup with its bundle. See docs/operations/deploy.md.\n"
+     "Each host then runs setup with its bundle. See docs/operations/cluster.md.\n"
      "\n"
      "With --replace, it removes a lost host from the cluster, revokes its credentials, and\n"
-     "writes the bundle for its replacement. See docs/operations/replacing.md.",
+     "writes the bundle for its replacement. See docs/operations/cluster.md.",
      "holdfastctl setup\n"
      "holdfastctl setup --domain shop.example --certificate certbot --yes\n"
      "holdfastctl setup --hosts one,two,three --postgres postgresql://holdfast@db/shop\n"

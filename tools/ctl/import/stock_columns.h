@@ -3,7 +3,7 @@
  * Files that people write for holdfast name their columns as `sku export` does. Exports of shops and ERP systems have
  * names of their own. The usual ones are known, the others are given (--column sku=Artikelcode). Such a file is a count:
  * its units are those that are there now, not all that ever came in
- * (docs/internals/design/sales.md).
+ * (docs/internals/design/stock.md).
  *
  * Pure: a row of headings in, numbers of columns and sentences out. */
 #ifndef TOOLS_CTL_STOCK_COLUMNS_H

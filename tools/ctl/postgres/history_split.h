@@ -1,4 +1,4 @@
-/* history_split: where a saved state and PostgreSQL part ways. docs/internals/design/two-histories.md
+/* history_split: where a saved state and PostgreSQL part ways. docs/internals/design/backups.md
  *
  * Normally, the database's first event that the state lacks comes after the state. If the state is that of a rolled-back
  * cluster, it can come before. */

@@ -1,4 +1,4 @@
-/* A recovery after a rollback, when the cluster has two histories. docs/internals/design/two-histories.md
+/* A recovery after a rollback, when the cluster has two histories. docs/internals/design/backups.md
  *
  * The restored state must belong to PostgreSQL's history, and must have no order ID that the other history used too. All later
  * events of both become losses. */

@@ -1,5 +1,5 @@
 /* What the shelf needs after a restore, apart from shipments and the sums of stock. Since data format 9. See losses.h and
- * docs/internals/design/shelf.md.
+ * docs/internals/design/stock.md.
  *
  * Two facts are in no sum, and each is repeated as a count that changes nothing. The withholding of an earlier restore's order may
  * have ended. And a SKU may have been counted, so that a won dispute must take its unshipped units from the stock.

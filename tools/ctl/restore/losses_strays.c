@@ -1,4 +1,4 @@
-/* The losses of a second history: what rolled-back nodes did. See losses.h and docs/internals/design/two-histories.md.
+/* The losses of a second history: what rolled-back nodes did. See losses.h and docs/internals/design/backups.md.
  *
  * Their new orders are lost orders like any other, and their payments of older orders are repeated or listed for return.
  * Everything else is only listed, because both histories may have received the same request, and only a person can tell. */

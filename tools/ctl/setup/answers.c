@@ -166,7 +166,8 @@ static bool check_certbot(const struct setup *s)
 {
     if (!s->uses_systemd || s->hosts_count > 1) {
         ctl_say("setup uses certbot only on a single host with systemd");
-        ctl_hint("--certificate FILE; docs/operations/https.md explains renewal on several hosts");
+        ctl_hint(
+            "--certificate FILE; docs/operations/gateways.md explains renewal on several hosts");
         return false;
     }
     if (address_is_numeric(s->domain) || strchr(s->domain, '.') == NULL) {

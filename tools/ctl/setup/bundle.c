@@ -122,7 +122,7 @@ bool bundles_adopt_members(struct setup *s, const struct setup_members *members,
         if (!good) {
             ctl_say("node %zu has the addresses %s and %s, but setup can only write %s and %s",
                     m->id, m->raft, m->node, raft, node);
-            ctl_hint("the manual steps of docs/operations/membership.md");
+            ctl_hint("the manual steps of docs/operations/cluster.md");
         }
         text_appendf(&names, "%s,", m->host);
         number = MAX(number, m->id % SETUP_ID_STEP);
@@ -203,7 +203,7 @@ static bool prepare_growing(struct setup *s)
     }
     if (!is_self_signed) {
         ctl_say("warning: the new hosts get a copy of the certificate, which you must renew there "
-                "too: see docs/operations/https.md");
+                "too: see docs/operations/gateways.md");
     }
     if (s->database == DATABASE_NONE) {
         return true;

@@ -1,4 +1,4 @@
-/* A certificate from Let's Encrypt, and its renewal. docs/operations/https.md
+/* A certificate from Let's Encrypt, and its renewal. docs/operations/gateways.md
  *
  * The gateway answers the challenge, so it must already run with some certificate, which may be self-signed or expired.
  * certbot's timer renews the certificate, and a deploy hook copies each new one to tls.pem. */

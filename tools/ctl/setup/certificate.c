@@ -1,4 +1,4 @@
-/* The gateway's certificate: self-signed, or from files. docs/operations/https.md
+/* The gateway's certificate: self-signed, or from files. docs/operations/gateways.md
  *
  * setup renews its own self-signed certificate by itself. It replaces any other only on request. */
 #include "net/certificate.h"

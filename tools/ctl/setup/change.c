@@ -40,7 +40,7 @@ static bool check_hosts(const struct setup *s)
     ctl_hint("to add hosts, append them: --hosts %s,NAME,NAME. To replace a lost host: --replace "
              "OLD=NEW. If a host has a new name, keep the "
              "old one resolving to it on every host. To move or remove a node, see "
-             "docs/operations/membership.md",
+             "docs/operations/cluster.md",
              before);
     text_close(&names);
     return false;
@@ -106,8 +106,9 @@ static bool check_database(struct setup *s)
     }
     if (s->database == DATABASE_LOCAL) {
         ctl_say("setup creates a local database only for a new cluster");
-        ctl_hint("create a role and a database as in docs/operations/deploy.md, and pass their URL "
-                 "as --postgres");
+        ctl_hint(
+            "create a role and a database as in docs/operations/cluster.md, and pass their URL "
+            "as --postgres");
         return false;
     }
     find_previous_database(s);

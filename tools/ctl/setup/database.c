@@ -281,10 +281,11 @@ static const char *advise_on_connection(const struct setup *s)
 {
     if (s->replaced_id != 0) {
         return "allow the new host in pg_hba.conf. If PostgreSQL ran on the lost host, restore it "
-               "first: see docs/operations/replacing.md";
+               "first: see docs/operations/cluster.md, If host 1 is lost";
     }
     if (s->hosts_known > 0) {
-        return "allow the new hosts to connect: see docs/operations/growing.md";
+        return "allow the new hosts to connect: see docs/operations/cluster.md, "
+               "Grow from one host to three";
     }
     return "check the URL, the password in PGPASSWORD, and listen_addresses and pg_hba.conf on the "
            "server";

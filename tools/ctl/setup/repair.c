@@ -81,7 +81,7 @@ static void warn_of_lost_file(const struct setup *s, const char *name)
     const struct setup_path path = files_path(s, name);
     ctl_say("warning: %s is missing, and setup cannot create it again. Take it from your export, "
             "or see "
-            "docs/operations/deploy.md, Repair a host",
+            "docs/operations/setup.md, Repair a host",
             path.text);
     ctl_hint("d=$(mktemp -d); holdfastctl config import host-%zu.config --root $d && cp -p $d%s "
              "%s; rm -r $d",

@@ -208,7 +208,7 @@ static void explain_serving(const struct setup *s)
     if (s->replaced_id != 0) {
         fprintf(stderr, "Then let this node vote: holdfastctl member promote %zu\n", s->node_id);
     } else if (s->hosts_known > 0) {
-        fprintf(stderr, "Then add this node to the cluster: see docs/operations/membership.md\n");
+        fprintf(stderr, "Then add this node to the cluster: see docs/operations/cluster.md\n");
     } else if (s->database == DATABASE_NONE) {
         fprintf(stderr, "Before the first sale: holdfastctl cluster database none --yes\n");
     }

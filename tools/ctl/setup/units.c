@@ -1,6 +1,6 @@
 /* The services under systemd: starting them, restarting them after a corrected answer, and waiting for them.
  *
- * The administrator may have replaced holdfast-gateway by instances of holdfast-gateway@ (docs/operations/workers.md).
+ * The administrator may have replaced holdfast-gateway by instances of holdfast-gateway@ (docs/operations/gateways.md).
  * Starting the former would stop those, so every action here applies to the units that are in use. */
 #include <stdio.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* shipment_import: `order ship --paid-before`, with which an existing shop begins to report shipments.
- * docs/internals/design/shelf.md
+ * docs/internals/design/stock.md
  *
  * Happy path: read the SKUs and the totals of pruned orders → list the paid orders → check the shelf → confirm → ship each order
  * → import a total for each SKU that has units in orders that can no longer be loaded.

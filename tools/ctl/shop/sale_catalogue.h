@@ -1,4 +1,4 @@
-/* sale_catalogue: what `sale put` and the order commands say about catalogue sales. docs/internals/design/catalogue.md */
+/* sale_catalogue: what `sale put` and the order commands say about catalogue sales. docs/internals/design/sales.md */
 #ifndef TOOLS_CTL_SALE_CATALOGUE_H
 #define TOOLS_CTL_SALE_CATALOGUE_H
 

@@ -23,7 +23,7 @@ export interface paths {
          *     The time filters apply to the creation time. To find orders that were paid or refunded in a period, query `changed_at`
          *     in the `orders` table (docs/reference/sql-columns.md) or consume the events (docs/guides/events.md).
          *
-         *     While PostgreSQL or one of several PostgreSQL servers (docs/operations/shards.md) is unavailable, two kinds of list
+         *     While PostgreSQL or one of several PostgreSQL servers (docs/operations/postgresql.md) is unavailable, two kinds of list
          *     remain complete:
          *
          *     - a list with the `sale_id` of a current sale
@@ -460,7 +460,7 @@ export interface paths {
          *     `order_version` (docs/guides/totals.md) normally does not replace them.
          *
          *     The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
-         *     checkout (docs/guides/checkout.md) and the order can be paid, it also has a `checkout_url` with the current total. A
+         *     checkout (docs/guides/sale-page.md#connect-your-checkout) and the order can be paid, it also has a `checkout_url` with the current total. A
          *     retry with the same key gets the stored response, but a new `checkout_url`. The URL is omitted if the gateway cannot
          *     read the order in time.
          */
@@ -4256,7 +4256,7 @@ export interface components {
             extras?: components["schemas"]["Extra"][];
             /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
-            /** @description the URL of your checkout (docs/guides/checkout.md) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
+            /** @description the URL of your checkout (docs/guides/sale-page.md#connect-your-checkout) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
             /** @description true if the request set it to true */
             exchanges_closed?: boolean;
@@ -4912,7 +4912,7 @@ export interface components {
              * @description when the newest rejected payment for the unpaid `order`, or for the order that it replaced, was received
              */
             payment_rejected_at?: string;
-            /** @description the URL of your checkout (docs/guides/checkout.md) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
+            /** @description the URL of your checkout (docs/guides/sale-page.md#connect-your-checkout) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
             /** @description true if the buyer is on the denylist; absent otherwise */
             denied?: boolean;
