@@ -37,7 +37,7 @@ export interface paths {
         put?: never;
         /**
          * Place an order
-         * @description Reserves units for a buyer until the payment deadline. The ordering guide (docs/guides/ordering.md) has an example.
+         * @description Reserves units for a buyer until the payment deadline. Carts and stock (docs/guides/catalogue.md) has an example.
          *
          *     An order whose total is 0 is `paid` as soon as it is placed, unless the sale has `free_orders_wait` or is a catalogue.
          *     It can still be cancelled until its `pay_by`, unless a payment event with an amount of 0 has confirmed it.
@@ -460,7 +460,7 @@ export interface paths {
          *     `order_version` (docs/guides/totals.md) normally does not replace them.
          *
          *     The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
-         *     checkout (docs/guides/sale-page.md#connect-your-checkout) and the order can be paid, it also has a `checkout_url` with the current total. A
+         *     checkout (docs/guides/sale-page.md) and the order can be paid, it also has a `checkout_url` with the current total. A
          *     retry with the same key gets the stored response, but a new `checkout_url`. The URL is omitted if the gateway cannot
          *     read the order in time.
          */
@@ -4256,7 +4256,7 @@ export interface components {
             extras?: components["schemas"]["Extra"][];
             /** @description the currency of the amounts */
             currency?: components["schemas"]["Currency"];
-            /** @description the URL of your checkout (docs/guides/sale-page.md#connect-your-checkout) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
+            /** @description the URL of your checkout (docs/guides/sale-page.md) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
             /** @description true if the request set it to true */
             exchanges_closed?: boolean;
@@ -4912,7 +4912,7 @@ export interface components {
              * @description when the newest rejected payment for the unpaid `order`, or for the order that it replaced, was received
              */
             payment_rejected_at?: string;
-            /** @description the URL of your checkout (docs/guides/sale-page.md#connect-your-checkout) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
+            /** @description the URL of your checkout (docs/guides/sale-page.md) for this order; absent if no checkout is configured, nothing is to be paid, or a payment is under way */
             checkout_url?: string;
             /** @description true if the buyer is on the denylist; absent otherwise */
             denied?: boolean;
