@@ -14,7 +14,7 @@ from processes import complaints, wait
 from served_host import SERVICES, Serve
 
 MEMORY_KB = 1_950_000  # what the kernel leaves of 2 GB
-EVENTS_MAX = 40_000  # setup's choice for that memory
+EVENTS_MAX = 38_000  # setup's choice for that memory
 PATIENCE_S = 180
 
 
