@@ -66,6 +66,8 @@ static const unsigned exemptions[] = {
     [WAY_LATE_PAYMENT] = AS_PLACED | TURNS,
     /* It passed these rules once, in a state that the restore has lost. */
     [WAY_REPEATED_EXCHANGE] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | FLOOR,
+    /* Its units were withheld for it, but later losses may have left orders without units. */
+    [WAY_BOOKED_EXCHANGE] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | STOCK,
     /* It is replayed before staff can repeat a lost delivery, and its units are missing until then. */
     [WAY_REPEATED_PAYMENT] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | STOCK,
 };

@@ -21,6 +21,7 @@ enum way {
     WAY_LATE_PAYMENT,
     WAY_LATE_PAYMENT_BY_STAFF, /* with accept_late */
     WAY_REPEATED_EXCHANGE,     /* see hold_is_repeating */
+    WAY_BOOKED_EXCHANGE,       /* the same with command.is_booked */
     WAY_REPEATED_PAYMENT,
 };
 

@@ -103,9 +103,9 @@ static enum result refund_money_only(struct engine *e, uint32_t slot, const stru
     return RESULT_OK;
 }
 
-/* Gives back what is missing to `total`. */
-static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, struct str reason,
-                                struct reply *r)
+/* Gives back what is missing to `total`. report: the platform's command, which has the reason. */
+static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total,
+                                const struct command *report, struct reply *r)
 {
     const struct order *o = order_at(e, slot);
     bool late = o->status == ORDER_REFUND_DUE;
@@ -119,10 +119,12 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, 
         r->refunded_amount = before;
         return RESULT_OK;
     }
-    struct command refund = {.kind = COMMAND_ORDER_REFUND,
-                             .scope = STR_LITERAL("k:" PLATFORM),
-                             .key = STR_LITERAL(PLATFORM), /* its repetitions are seen above */
-                             .order_refund = {.order = o->id, .reason = reason}};
+    struct command refund = {
+        .kind = COMMAND_ORDER_REFUND,
+        .scope = STR_LITERAL("k:" PLATFORM),
+        .key = STR_LITERAL(PLATFORM), /* its repetitions are seen above */
+        .is_booked = report->is_booked,
+        .order_refund = {.order = o->id, .reason = report->payment_refunded.reason}};
     if (late && total < o->amount) {
         if (!event_room_for(e, 1)) {
             return RESULT_BACKLOG_FULL;
@@ -142,7 +144,9 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total, 
 enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total, struct reply *r)
 {
     struct reply own = e->blank;
-    enum result result = refund_up_to(e, order, total, (struct str){"", 0}, &own);
+    const struct command report = {.kind = COMMAND_PAYMENT_REFUNDED,
+                                   .payment_refunded.reason = STR_LITERAL("")};
+    enum result result = refund_up_to(e, order, total, &report, &own);
     r->order = result == RESULT_ARCHIVED ? own.order : r->order;
     return result;
 }
@@ -222,7 +226,7 @@ static enum result refund_paid_anew(struct engine *e, const struct command *c, u
         return RESULT_AMOUNT_MISMATCH;
     }
     int64_t total = c->payment_refunded.amount - before;
-    enum result result = refund_up_to(e, slot, total, c->payment_refunded.reason, r);
+    enum result result = refund_up_to(e, slot, total, c, r);
     r->flags |= result == RESULT_OK ? REPLY_RETURNED : 0;
     return result;
 }
@@ -282,8 +286,7 @@ static enum result refund_listed_part(struct engine *e, const struct command *c,
     }
     struct reply unused = e->blank;
     int64_t total = c->payment_refunded.amount;
-    enum result result =
-        order != 0 ? refund_up_to(e, order, total, c->payment_refunded.reason, &unused) : RESULT_OK;
+    enum result result = order != 0 ? refund_up_to(e, order, total, c, &unused) : RESULT_OK;
     if (result == RESULT_OK) {
         payment_part_returned(e, slot, total);
     }
@@ -378,5 +381,5 @@ enum result payment_refund_total(struct engine *e, const struct command *c, stru
         order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
     }
-    return refund_up_to(e, money.order, c->payment_refunded.amount, c->payment_refunded.reason, r);
+    return refund_up_to(e, money.order, c->payment_refunded.amount, c, r);
 }

@@ -283,7 +283,7 @@ static enum way find_way(const struct engine *e, const struct exchange *x)
 {
     bool adds_units = x->q.units > x->q.held_units;
     if (!x->by_buyer && hold_is_repeating(e, x->command)) {
-        return WAY_REPEATED_EXCHANGE;
+        return x->command->is_booked ? WAY_BOOKED_EXCHANGE : WAY_REPEATED_EXCHANGE;
     }
     if (x->handed_over) {
         return WAY_HAND_OVER;
@@ -333,13 +333,16 @@ static void move_units(struct engine *e, const struct exchange *x)
             shelf_note_move(e, i->sku);
         }
         if (i->wanted > i->held) {
+            if (x->q.way == WAY_BOOKED_EXCHANGE) {
+                stock_note_missing(e, i->sku, i->wanted - i->held);
+            }
             stock_sell(e, x->q.sale, i->sku, i->wanted - i->held);
         } else if (i->wanted < i->held) {
             stock_restock(e, x->q.sale, i->sku, i->held - i->wanted);
         }
     }
     for (uint32_t i = 0; i < x->gone.count; i++) {
-        order_consume_units(e, &x->gone.item[i], entry);
+        order_consume_units(e, &x->gone.item[i], entry, c);
     }
 }
 

@@ -14,7 +14,7 @@
  * stock with the last refund count as sold again then.
  *
  * Shipped units stop counting as shipped first, in an event of its own (shelf/order_shipped.h). They were not on the shelf, so
- * writing them off makes up for no missing unit.
+ * writing them off makes up for no missing unit. Nor does a refund that a restore has booked in advance (command.is_booked).
  *
  * Restocked units are not restored, because they may have been sold since. Before format 6, a
  * won dispute also restores units whose chargeback only offset missing ones, and these must be
@@ -39,12 +39,14 @@
 #include "engine/shelf/shortfall.h"
 #include "engine/state/derived.h"
 
-void order_consume_units(struct engine *e, const struct demand_item *item, struct stock_entry entry)
+void order_consume_units(struct engine *e, const struct demand_item *item, struct stock_entry entry,
+                         const struct command *c)
 {
-    if (item->shipped > 0) {
-        stock_restore(e, item->sku, -item->shipped);
+    int64_t present = c->is_booked ? item->held : item->shipped; /* These cancel no missing unit. */
+    if (present > 0) {
+        stock_restore(e, item->sku, -present);
     }
-    entry.change = -item->shipped - stock_consume(e, item->sku, item->held - item->shipped);
+    entry.change = -present - stock_consume(e, item->sku, item->held - present);
     if (entry.change != 0 && rule_in_force(e, RULE_STOCK_HAS_LEDGER)) {
         stock_add_entry(e, item->sku, &entry);
     }
@@ -94,7 +96,7 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
         } else if (c->order_refund.restock) {
             stock_restock(e, order_sale(e, slot), d.item[i].sku, d.item[i].held);
         } else {
-            order_consume_units(e, &d.item[i], entry);
+            order_consume_units(e, &d.item[i], entry, c);
         }
     }
     if (p->whole && d.count > 0 && !c->order_refund.restock &&
@@ -480,7 +482,7 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     uint32_t returnable = payment_to_return(e, slot);
     bool writes_off = paid && !c->order_refund.restock;
     struct plan missing = {.count = 0};
-    if (writes_off) {
+    if (writes_off && !c->is_booked) {
         split_off_missing(e, pair.units, &p, &missing);
     }
     uint32_t events =

@@ -9,6 +9,8 @@
  * without restocking means. Everybody else is shown stock_available, which leaves it out. */
 #include "engine/sales/stock.h"
 
+#include <sys/param.h>
+
 #include "engine/sales/leftover.h"
 #include "engine/sales/parts.h"
 #include "engine/sales/stock_report.h"
@@ -183,6 +185,16 @@ void stock_oversell(struct engine *e, uint32_t sku, int64_t units)
     s->received -= units;
     move(e, sku, -units, 0, 0);
     shelf_note_move(e, sku);
+}
+
+void stock_set_oversold(struct engine *e, uint32_t sku, uint32_t units)
+{
+    int64_t lacking = MAX(-sku_at(e, sku)->available, 0);
+    uint32_t oversold = (uint32_t)MIN(lacking, units);
+    if (oversold > sku_at(e, sku)->oversell_allowance) {
+        sku_edit(e, sku)->oversell_allowance = oversold;
+    }
+    sku_more_edit(e, sku)->missing = lacking - oversold;
 }
 
 /* Sets what the command names; returns whether that changes something. */

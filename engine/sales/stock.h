@@ -37,5 +37,7 @@ void stock_restore(struct engine *e, uint32_t sku, int64_t units);
 void stock_receive(struct engine *e, uint32_t sku, int64_t units);
 /* Units go to orders that the engine does not have. Those beyond the available ones are oversold, not missing. */
 void stock_oversell(struct engine *e, uint32_t sku, int64_t units);
+/* Of the units that orders lack, at most these are oversold, and the others are missing. */
+void stock_set_oversold(struct engine *e, uint32_t sku, uint32_t units);
 
 #endif

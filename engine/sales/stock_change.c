@@ -168,6 +168,22 @@ static enum result count_on_hand(struct engine *e, uint32_t slot, const struct c
     return RESULT_OK;
 }
 
+/* A restore repeats the sum of the lost changes, but their order decides which units are missing and which are oversold. */
+static enum result count_oversold(struct engine *e, uint32_t slot, const struct command *c)
+{
+    if (!event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+
+    /* Must succeed from here. */
+    stock_set_oversold(e, slot, c->oversold);
+    stock_add_entry(e, slot,
+                    &(struct stock_entry){.kind = STOCK_COUNT,
+                                          .by = stock_changed_by(c, c->stock_count.by),
+                                          .reason = c->stock_count.reason});
+    return RESULT_OK;
+}
+
 /* The older form ignores shipments, and says itself how many sold units were counted. On the shelf are those, and the available
  * and reserved ones. In either form, a count that finds nothing wrong is an entry of the ledger, too. */
 enum result stock_count(struct engine *e, const struct command *c, struct reply *r)
@@ -181,6 +197,9 @@ enum result stock_count(struct engine *e, const struct command *c, struct reply 
     if (expected != 0 && expected != shelf_figures_of(e, slot).stock_version) {
         r->detail = STALE_STOCK_VERSION;
         return RESULT_STALE_VERSION;
+    }
+    if (c->states_oversold && hold_is_repeating(e, c)) {
+        return count_oversold(e, slot, c);
     }
     if (c->stock_count.is_on_hand) {
         return count_on_hand(e, slot, c, r);

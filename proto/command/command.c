@@ -21,15 +21,21 @@ enum {
     HEAD_CLAIMS = 2,
     HEAD_REPEATED = 4,
     HEAD_WITHHELD = 8,
-    HEAD_DEPARTED = 16
+    HEAD_DEPARTED = 16,
+    HEAD_BOOKED = 32,
+    HEAD_OVERSOLD = 64
 };
-#define HEAD_KNOWN (HEAD_CONDITION | HEAD_CLAIMS | HEAD_REPEATED | HEAD_WITHHELD | HEAD_DEPARTED)
+#define HEAD_KNOWN                                                                                 \
+    (HEAD_CONDITION | HEAD_CLAIMS | HEAD_REPEATED | HEAD_WITHHELD | HEAD_DEPARTED | HEAD_BOOKED |  \
+     HEAD_OVERSOLD)
 _Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for these bits");
 
 static void code_recovery_fields(struct codec *c, struct command *p, uint8_t mask)
 {
     if (c->reading) {
         p->is_repeated = (mask & HEAD_REPEATED) != 0;
+        p->is_booked = (mask & HEAD_BOOKED) != 0;
+        p->states_oversold = (mask & HEAD_OVERSOLD) != 0;
     }
     if ((mask & HEAD_WITHHELD) != 0) {
         code_i64(c, &p->withheld_change, -STOCK_MAX, STOCK_MAX);
@@ -38,6 +44,10 @@ static void code_recovery_fields(struct codec *c, struct command *p, uint8_t mas
     }
     if ((mask & HEAD_DEPARTED) != 0) {
         code_i64(c, &p->departed_change, 1, STOCK_MAX);
+        code_rule(c, p->kind == COMMAND_STOCK_COUNT);
+    }
+    if ((mask & HEAD_OVERSOLD) != 0) {
+        code_u32(c, &p->oversold, 0, UINT32_MAX);
         code_rule(c, p->kind == COMMAND_STOCK_COUNT);
     }
 }
@@ -49,11 +59,13 @@ static uint8_t code_author(struct codec *c, struct command *p)
     struct command_author *a = c->reading || author_is_known(&p->author) ? &p->author : &nobody;
     uint8_t mask = 0;
     if (!c->reading) {
-        mask = (uint8_t)((p->if_version != 0 ? HEAD_CONDITION : 0) |
-                         (p->claims_version != 0 ? HEAD_CLAIMS : 0) |
-                         (p->is_repeated ? HEAD_REPEATED : 0) |
-                         (p->withheld_change != 0 ? HEAD_WITHHELD : 0) |
-                         (p->departed_change != 0 ? HEAD_DEPARTED : 0));
+        mask =
+            (uint8_t)((p->if_version != 0 ? HEAD_CONDITION : 0) |
+                      (p->claims_version != 0 ? HEAD_CLAIMS : 0) |
+                      (p->is_repeated ? HEAD_REPEATED : 0) |
+                      (p->withheld_change != 0 ? HEAD_WITHHELD : 0) |
+                      (p->departed_change != 0 ? HEAD_DEPARTED : 0) |
+                      (p->is_booked ? HEAD_BOOKED : 0) | (p->states_oversold ? HEAD_OVERSOLD : 0));
     }
     struct str credential = code_str(c, &a->credential), person = code_str(c, &a->person),
                from = code_str(c, &a->from);
@@ -88,6 +100,9 @@ CODEC_INLINE void code_head(struct codec *c, struct command *p)
         p->if_version = 0;
         p->author.from.len = 0;
         p->is_repeated = false;
+        p->is_booked = false;
+        p->states_oversold = false;
+        p->oversold = 0;
         p->withheld_change = 0;
         p->departed_change = 0;
         p->newer_bits = 0;

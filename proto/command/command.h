@@ -113,8 +113,14 @@ struct command {
     /* Since format 4, and only from nodes: then the audit log gets an entry. Likewise no part of that. */
     struct command_author author;
     /* Since format 9, and only from the leader: it repeats a change that a restore has lost. See hold_is_repeating in engine/recovery/hold.h.
-     * This field and the next two are not part of a command's identity, so a retry is recognized across a raise. */
+     * This field and the next five are not part of a command's identity, so a retry is recognized across a raise. */
     bool is_repeated;
+    /* Likewise, of refunds and exchanges: the restore has booked their effect on the available units in advance. They write off
+     * every unit that they do not restock, and cancel no missing one. */
+    bool is_booked;
+    /* Likewise, of a repeated count: the SKU is oversold by at most `oversold`, and the other units that orders lack are missing. */
+    bool states_oversold;
+    uint32_t oversold;
     /* Likewise, of adjustments and counts: it is added to the SKU's withheld units if the command succeeds. */
     int64_t withheld_change;
     int64_t departed_change; /* the same for its departed units; only of counts, and not negative */
@@ -395,7 +401,7 @@ static inline bool command_changes_lost_units(const struct command *c)
 
 static inline bool command_has_recovery_fields(const struct command *c)
 {
-    return c->is_repeated || command_changes_lost_units(c);
+    return c->is_repeated || c->is_booked || c->states_oversold || command_changes_lost_units(c);
 }
 
 /* The user who must own the order that the command changes; empty: anybody may. */

@@ -87,6 +87,17 @@ bool held_back_read_end(enum stock_change_kind kind, int64_t change, struct str 
     return end->is_shipped || str_equal(reason, STR_LITERAL(END_RELEASED));
 }
 
+bool held_back_read_oversold(struct str reason, uint32_t *units)
+{
+    uint64_t number;
+    if (!take_units(&reason, &number) || number > UINT32_MAX ||
+        !str_equal(reason, STR_LITERAL(HELD_BACK_OVERSOLD))) {
+        return false;
+    }
+    *units = (uint32_t)number;
+    return true;
+}
+
 void held_back_add_entry(struct held_back *h, enum stock_change_kind kind, int64_t change,
                          struct str reason)
 {

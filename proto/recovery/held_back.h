@@ -26,7 +26,8 @@
 
 #define HELD_BACK_PAGE_ITEMS 500
 #define HELD_BACK_AT         " held back for lost orders at "
-#define HELD_BACK_RELEASE    "lost order " /* and the order's id */
+#define HELD_BACK_RELEASE    "lost order "                /* and the order's id */
+#define HELD_BACK_OVERSOLD   " oversold before a restore" /* after the units */
 
 /* Sums over the ledger of one SKU. Begin with zeros, and set after_ms if it is needed. */
 struct held_back {
@@ -53,6 +54,9 @@ bool held_back_read_end(enum stock_change_kind kind, int64_t change, struct str 
 /* Writes the reason of an entry of the first kind, or with have_departed, of the fourth. */
 void held_back_write_reason(char out[static REASON_SIZE_MAX + 1], int64_t units, bool have_departed,
                             int64_t now_ms);
+
+/* Returns whether this is the reason of a count that changes nothing and has command.states_oversold, and then sets *units. */
+bool held_back_read_oversold(struct str reason, uint32_t *units);
 
 /* Adds one entry of the ledger. */
 void held_back_add_entry(struct held_back *h, enum stock_change_kind kind, int64_t change,

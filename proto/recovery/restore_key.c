@@ -38,7 +38,8 @@ static bool is_tool_key(const struct command *c)
     return str_equal(c->scope, STR_LITERAL(TOOL_SCOPE)) && restore_key_has_prefix(c);
 }
 
-static bool is_step_key(const struct command *c)
+/* name: what the name of the step must begin with. */
+static bool is_step_key(const struct command *c, const char *name)
 {
     char key[KEY_SIZE_MAX + 1];
     if (!is_tool_key(c) || !str_copy(key, sizeof key, c->key)) {
@@ -47,7 +48,8 @@ static bool is_step_key(const struct command *c)
     const char *index = key + strlen(PREFIX);
     const char *step = index + strspn(index, DIGITS);
     const char *hash = strrchr(key, '-') + 1;
-    if (step == index || *step != '-' || hash <= step + 1) {
+    if (step == index || *step != '-' || hash <= step + 1 ||
+        strncmp(step + 1, name, strlen(name)) != 0) {
         return false;
     }
     return strspn(hash, DIGITS "abcdef") == HASH_DIGITS && strcspn(hash, ".") == HASH_DIGITS;
@@ -64,5 +66,12 @@ bool restore_key_marks(const struct command *c)
     bool is_step = c->kind == COMMAND_STOCK_ADJUST || c->kind == COMMAND_STOCK_COUNT ||
                    c->kind == COMMAND_ORDER_REFUND || c->kind == COMMAND_ORDER_SHIP ||
                    c->kind == COMMAND_ORDER_UNSHIP;
-    return is_step && is_step_key(c);
+    return is_step && is_step_key(c, "");
+}
+
+bool restore_key_is_booked(const struct command *c)
+{
+    bool takes_units = c->kind == COMMAND_ORDER_REFUND || c->kind == COMMAND_ORDER_EXCHANGE ||
+                       c->kind == COMMAND_PAYMENT_REFUNDED;
+    return takes_units && is_step_key(c, RESTORE_STEP_BOOKED);
 }

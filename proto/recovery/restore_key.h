@@ -7,6 +7,9 @@
 
 #include "proto/command/command.h"
 
+/* Since format 9, the name of a step begins with this if its refund or exchange must get command.is_booked. */
+#define RESTORE_STEP_BOOKED "booked-"
+
 /* Writes the key of one step in a list of losses. last_index identifies the restore, and id the order or SKU. */
 void restore_key_write(char out[static KEY_SIZE_MAX + 1], int64_t last_index, const char *step,
                        const char *id);
@@ -16,6 +19,9 @@ struct str restore_key_payment_event(void);
 
 /* Whether the command has one of the forms that holdfast has published for repetitions. */
 bool restore_key_marks(const struct command *c);
+
+/* Whether the command is a refund or an exchange whose step begins with RESTORE_STEP_BOOKED. */
+bool restore_key_is_booked(const struct command *c);
 
 /* The wider test of data formats 7 and 8, which any key with the right prefix passes. */
 bool restore_key_has_prefix(const struct command *c);

@@ -350,6 +350,10 @@ static void read_key(struct scenario *s, struct command *c)
                  (c->kind == COMMAND_ORDER_EXTEND && c->order_extend.extend_ms != 0);
     c->claims_version = (uint32_t)word_option_number(s, "checked", 0);
     c->is_repeated = word_option_number(s, "repeated", 0) != 0;
+    c->is_booked = word_option_number(s, "booked", 0) != 0;
+    int64_t oversold = word_option_number(s, "oversold", -1);
+    c->states_oversold = oversold >= 0;
+    c->oversold = c->states_oversold ? (uint32_t)oversold : 0;
     c->withheld_change = word_option_number(s, "withhold", 0);
     c->if_version = command_kind_is(c->kind, KIND_TAKES_CONDITION) ? read_condition(s)
                                                                    : 0; /* others have their own */

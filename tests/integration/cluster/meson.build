@@ -54,6 +54,13 @@ test('restore-once', find_program('python3'), args: [files('restore_once.py'), m
 test('restore-shelf', find_program('python3'), args: [files('restore_shelf.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+test('restore-stories', find_program('python3'), args: [files('restore_stories.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
+# Other seeds: tests/integration/cluster/restore_random.py build SEED
+test('restore-random', find_program('python3'), args: [files('restore_random.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'chaos', timeout: 1200)
+
 test('restore-strays', find_program('python3'), args: [files('restore_strays.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'faults', timeout: 300)
 

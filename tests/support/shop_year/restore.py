@@ -14,7 +14,6 @@ class Restore:
         """Saves the backup."""
         self.shop, self.model, self.warehouse = shop, model, warehouse
         self.saved_orders = len(model.orders)
-        warehouse.had_missing.clear()
         warehouse.check_books(model.skus)
         shop.save()
 
@@ -31,21 +30,9 @@ class Restore:
         for order in model.orders:
             order.id = new_ids.get(order.id, order.id)
         self._settle(lost, losses)
-        self._count_where_units_were_missing()
         self.warehouse.check_books(model.skus)
         shipped = {new_ids.get(row["id"], row["id"]) for row in losses if row["kind"] == "shipment"}
         self.warehouse.ship_again(order for order in model.orders if order.id in shipped)
-
-    def _count_where_units_were_missing(self) -> None:
-        """The manual says that the stock of these SKUs can be too high or too low, and oversold units can be shown as missing."""
-        model, skus = self.model, sorted(self.warehouse.had_missing)
-        errors = {found["id"]: found["on_hand"] - model.booked(found["id"]) for found in self.warehouse.callers.look_up(skus)}
-        wrong = {sku: error for sku, error in errors.items() if error}
-        print(f"{len(skus)} SKUs had missing units; the count corrects {wrong}", flush=True)
-        model.stolen.update(errors)
-        self.warehouse.count(skus)
-        for sku in skus:
-            model.missing_max[sku] = max(0, -model.free(sku))
 
     def _apply(self, *options: str) -> Rows:
         shop = self.shop

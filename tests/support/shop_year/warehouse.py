@@ -19,7 +19,6 @@ class Warehouse:
         self.model, self.callers, self.chance = model, callers, chance
         self.due: dict[int, list[Order]] = collections.defaultdict(list)  # By the day on which they are picked.
         self.lacking: set[str] = set()  # A picker has found too few of these.
-        self.had_missing: set[str] = set()  # holdfast has shown missing units of these.
 
     def load_stock(self) -> None:
         shop = self.callers.shop
@@ -101,7 +100,6 @@ class Warehouse:
         records = self.callers.look_up(skus)
         for found in records:
             self.model.check_sku(found)
-        self.had_missing.update(found["id"] for found in records if found["missing"])
         return records
 
     def count(self, skus: list[str], meanwhile: Callable[[], object] = lambda: None) -> None:

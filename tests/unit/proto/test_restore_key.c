@@ -52,6 +52,32 @@ static void test_only_published_keys_mark_a_command(void **state)
     }
 }
 
+/* The lists of older formats have not booked their refunds in advance, even if they are applied after a raise. */
+static void test_only_booked_steps_are_booked(void **state)
+{
+    static const struct {
+        const char *scope, *key;
+        enum command_kind kind;
+        bool is_booked;
+    } cases[] = {
+        {"k:ctl", "restore-12-booked-refund-7-0123456789abcdef", COMMAND_ORDER_REFUND, true},
+        {"k:ctl", "restore-12-booked-exchange-0123456789abcdef.2", COMMAND_ORDER_EXCHANGE, true},
+        {"k:ctl", "restore-12-booked-report-7-0123456789abcdef", COMMAND_PAYMENT_REFUNDED, true},
+        {"k:ctl", "restore-12-refund-7-0123456789abcdef", COMMAND_ORDER_REFUND, false},
+        {"k:ctl", "restore-12-exchange-0123456789abcdef", COMMAND_ORDER_EXCHANGE, false},
+        {"k:ctl", "restore-booked-fix", COMMAND_ORDER_EXCHANGE, false},
+        {"k:erp", "restore-12-booked-refund-7-0123456789abcdef", COMMAND_ORDER_REFUND, false},
+        {"k:ctl", "restore-12-booked-hold-0123456789abcdef", COMMAND_STOCK_ADJUST, false},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        const struct command c = keyed(cases[i].kind, cases[i].scope, cases[i].key);
+        if (restore_key_is_booked(&c) != cases[i].is_booked) {
+            fail_msg("%s in %s", cases[i].key, cases[i].scope);
+        }
+    }
+}
+
 /* Saved lists contain these keys, and an interrupted run finds its steps by them. */
 static void test_written_forms_never_change(void **state)
 {
@@ -100,6 +126,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_published_keys_mark_a_command),
+        cmocka_unit_test(test_only_booked_steps_are_booked),
         cmocka_unit_test(test_written_forms_never_change),
         cmocka_unit_test(test_fields_leave_the_body_unchanged),
     };

@@ -1,7 +1,8 @@
 /* Runs the steps of one job, and records each in the journal. See apply.h.
  *
  * The cluster stores a refusal under its idempotency key, so a retry after a failure needs a new key. Steps without a listed key
- * get one that counts the failures. So do the steps of an exchange, which is undone after a failure and cannot succeed twice.
+ * get one that counts the failures. So do the steps of an exchange, which is undone after a failure and cannot succeed twice,
+ * and the platform's reports, which state a total.
  * Other listed keys never change: they keep a refund or a delivery from being applied both here and by its shell command. */
 #include <errno.h>
 #include <signal.h>
@@ -74,7 +75,10 @@ static void set_idempotency_key(json_t *words, const struct run *r)
         if (strcmp(word, KEY_OPTION) != 0) {
             continue;
         }
-        if (r->failures > 0 && strcmp(losses_text(r->job->row, "kind"), "exchange") == 0) {
+        bool cannot_succeed_twice =
+            strcmp(losses_text(r->job->row, "kind"), "exchange") == 0 ||
+            strcmp(losses_text(r->job->row, "change"), "payment.refunded") == 0;
+        if (r->failures > 0 && cannot_succeed_twice) {
             const char *key = json_string_value(json_array_get(words, i + 1));
             json_array_set_new(words, i + 1, json_sprintf("%s.%lld", key, r->failures));
         }

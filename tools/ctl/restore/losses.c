@@ -28,6 +28,7 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .entries = json_array(),
                          .payments = json_object(),
                          .allowances = json_object(),
+                         .oversold = json_object(),
                          .lowered = json_object(),
                          .pruned_shipped = json_object(),
                          .pruned_before = json_object(),
@@ -52,16 +53,17 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
 
 void losses_close(struct losses *l)
 {
-    json_t *const all[] = {l->orders,        l->returnable,     l->stock_changes, l->sale_changes,
-                           l->eligibilities, l->entries,        l->units,         l->held_back,
-                           l->short_skus,    l->rows,           l->lost_parts,    l->absent,
-                           l->payments,      l->allowances,     l->expected,      l->returned,
-                           l->restocking,    l->strays,         l->stray_names,   l->stray_changes,
-                           l->lowered,       l->pruned_shipped, l->pruned_before, l->written_off,
-                           l->written_back,  l->departed,       l->ends,          l->counted_first};
+    json_t *const all[] = {
+        l->orders,     l->returnable,     l->stock_changes, l->sale_changes, l->eligibilities,
+        l->entries,    l->units,          l->held_back,     l->short_skus,   l->rows,
+        l->lost_parts, l->absent,         l->payments,      l->allowances,   l->expected,
+        l->returned,   l->restocking,     l->strays,        l->stray_names,  l->stray_changes,
+        l->lowered,    l->pruned_shipped, l->pruned_before, l->written_off,  l->written_back,
+        l->departed,   l->ends,           l->counted_first, l->oversold};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }
+    free(l->sequences.items);
     text_close(&l->imports);
     known_skus_clear(&l->skus);
 }
@@ -114,6 +116,24 @@ bool losses_is_refund(const json_t *event)
 {
     return losses_is_type(event, "order.refunded") ||
            losses_is_type(event, "order.partially_refunded");
+}
+
+static int by_sequence(const void *a, const void *b)
+{
+    int64_t x = losses_number(*(const json_t *const *)a, "sequence"),
+            y = losses_number(*(const json_t *const *)b, "sequence");
+    return (x > y) - (x < y);
+}
+
+const json_t **losses_sort_events(const json_t *events)
+{
+    size_t count = json_array_size(events);
+    const json_t **sorted = check_calloc(count + 1, sizeof(json_t *));
+    for (size_t i = 0; i < count; i++) {
+        sorted[i] = json_array_get(events, i);
+    }
+    qsort((void *)sorted, count, sizeof(json_t *), by_sequence);
+    return sorted;
 }
 
 const json_t *losses_last_event(const struct losses *l, const char *order)

@@ -31,6 +31,13 @@ struct backup_point {
     uint64_t new_index; /* any log index of the restored cluster */
 };
 
+/* The sequence numbers of the events that PostgreSQL has. */
+struct losses_sequences {
+    int64_t last_in_backup;
+    int64_t *items; /* of the lost events */
+    size_t count, capacity;
+};
+
 struct losses {
     struct ctl *ctl;
     struct backup_point backup;
@@ -48,6 +55,8 @@ struct losses {
     json_t *allowances; /* sale id: SKU: the offer's oversell allowance in the backup */
     int64_t last_index; /* of the last lost event; it names these losses in idempotency keys */
     bool any;           /* something was lost that the passing of time does not bring back */
+    struct losses_sequences sequences;
+    json_t *oversold; /* SKU: the oversold units that an earlier run has stated */
 
     /* Shipments: losses_shipments.c. */
     bool has_shipments;
@@ -235,8 +244,34 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
 void losses_list_webhook(struct losses *l, const json_t *entry);
 /* Repeats the revocation or lists the grant that is the last event of an eligibility. */
 enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const json_t *event);
-/* Returns a new object with the units of each SKU that must be missing before the listed commands run. Needs l->returned. */
+/* Returns a new object with the units of each SKU that must be missing before the listed commands run. Needs l->returned. Only
+ * for data formats before 9. */
 json_t *losses_count_missing(const struct losses *l);
+/* Returns a new object with the old cluster's last figures of each SKU that has losses, as far as they are known: "missing", and
+ * "free", which is negative by the missing and oversold units. */
+json_t *losses_follow_figures(const struct losses *l);
+/* Prepares the count that gives the SKU as many oversold units as in these figures, which may be NULL. The command has no key if
+ * none is needed, and borrows `reason`. */
+enum ctl_exit losses_prepare_oversold(struct losses *l, const char *id, const json_t *figures,
+                                      struct losses_command *out,
+                                      char reason[static REASON_SIZE_MAX + 1]);
+
+/* Whether the listed command of this refund or exchange writes off all of its units, and cancels no missing one. */
+bool losses_is_booked(const struct losses *l, const json_t *event);
+/* Like losses_key, for that command. */
+const char *losses_refund_key(const struct losses *l, const json_t *event, const char *step,
+                              const char *id);
+/* Adds the event to l->sequences. Sort them after the last one. */
+void losses_note_sequence(struct losses *l, const json_t *event);
+void losses_sort_sequences(struct losses *l);
+/* Returns a new object with the units that a refund or an exchange took out of its order without restocking them. */
+json_t *losses_count_unrestocked(const struct losses *l, const json_t *event);
+/* Adds factor × the missing units that the order's lost refunds and exchanges have cancelled, if losses_is_booked. */
+void losses_count_cancelled(const struct losses *l, json_t *counts, const char *order,
+                            int64_t factor);
+/* Adds those of all restored orders to l->units. */
+void losses_book_cancelled(struct losses *l);
+
 /* Corrects the rows of the newest lost orders whose units could not be taken off sale. */
 void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
@@ -296,6 +331,8 @@ json_t *losses_shipped_lines(const json_t *events);
 /* Whether a refund or exchange must be repeated with --shipped. placed: the event order.exchange_placed, or NULL. */
 bool losses_took_shipped_first(const struct losses *l, const json_t *given, const json_t *placed);
 
+/* Returns the events of an array by their sequence numbers, followed by NULL. The caller frees the result. */
+const json_t **losses_sort_events(const json_t *events);
 /* The last lost event of an order, or NULL. */
 const json_t *losses_last_event(const struct losses *l, const char *order);
 /* The last lost event of an order that has this type, or NULL. */

@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/check.h"
 #include "proto/record/order_text.h"
 #include "proto/recovery/held_back.h"
 #include "tools/ctl/core/shell.h"
@@ -240,7 +239,7 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
         text_appendf(&options, " --shipped");
     }
     text_appendf(&options, " --no-restock --idempotency-key %s",
-                 losses_key(l, "exchange", x->new_id));
+                 losses_refund_key(l, x->given, "exchange", x->new_id));
     json_t *step = losses_add_step(row, "steps", "order exchange %s%s", x->old_id, options.data);
     json_object_set_new(step, "creates_order", json_string(x->new_id));
 
@@ -422,23 +421,11 @@ static bool is_second_half(const struct losses *l, const json_t *event, const js
            price_of(given, "refunded_now") > price_of(event, "quantity");
 }
 
-static int by_sequence(const void *a, const void *b)
-{
-    int64_t x = losses_number(*(const json_t *const *)a, "sequence"),
-            y = losses_number(*(const json_t *const *)b, "sequence");
-    return (x > y) - (x < y);
-}
-
 static void list_chain(struct losses *l, const char *first, const json_t *unsorted, bool is_cart)
 {
-    size_t count = json_array_size(unsorted);
-    const json_t **events = check_calloc(count + 1, sizeof(json_t *)); /* ends with NULL */
-    for (size_t i = 0; i < count; i++) {
-        events[i] = json_array_get(unsorted, i);
-    }
+    const json_t **events = losses_sort_events(unsorted);
     bool is_whole = true; /* every exchange so far has a command */
-    qsort((void *)events, count, sizeof(json_t *), by_sequence);
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; events[i] != NULL; i++) {
         const json_t *event = events[i];
         const json_t *second = is_second_half(l, event, events[i + 1]) ? events[++i] : NULL;
         size_t row = json_array_size(l->rows);

@@ -1,4 +1,5 @@
-/* How many units of each SKU must be missing after a restore, as opposed to oversold. See losses.h.
+/* How many units of each SKU must be missing after a restore, as opposed to oversold. Before data format 9; later formats
+ * have losses_booked.c and losses_oversold.c. See losses.h.
  *
  * A SKU's last lost ledger entry tells how many units were missing then. Units that orders gave back later have lowered that number.
  * Those that a refund without restocking has cancelled must be missing again, because its listed command cancels them again.

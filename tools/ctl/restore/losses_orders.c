@@ -79,6 +79,7 @@ static json_t *units_kept(const struct losses *l, const struct history *h)
             subtract_exchanged(l, kept, event);
         }
     }
+    losses_count_cancelled(l, kept, h->id, -1);
     return kept;
 }
 

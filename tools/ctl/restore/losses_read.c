@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "proto/format_rules.h"
@@ -30,6 +31,15 @@
 #define PRUNED_SHIPPED_SQL                                                                         \
     "SELECT json_build_object('sku', sku, 'units', sum(quantity)) FROM holdfast.shipments"         \
     " WHERE order_id IS NULL AND cause = 'import' AND log_index < %" PRIu64 " GROUP BY sku"
+
+#define BACKUP_SEQUENCE_SQL                                                                        \
+    "SELECT json_build_object('sequence', greatest((SELECT gone_through FROM holdfast.pruned),"    \
+    " (SELECT max(sequence) FROM holdfast.outbox WHERE log_index < %" PRIu64 ")))"
+
+/* The restored cluster's own counts: losses_oversold.c. */
+#define OVERSOLD_SQL                                                                               \
+    "SELECT json_build_object('sku', sku, 'reason', reason) FROM holdfast.stock_changes"           \
+    " WHERE kind = 'count' AND reason LIKE '%%" HELD_BACK_OVERSOLD "' AND log_index > %" PRIu64
 
 /* A stray can have been recorded twice. One from before the split, which PostgreSQL lacked, can have been written since: it
  * is then in the outbox, or it was set aside as an ordinary event, which sorts first. */
@@ -147,12 +157,27 @@ void losses_take_event(struct losses *l, const char *id, json_t *event)
 
 static void take_event(struct losses *l, json_t *row)
 {
+    losses_note_sequence(l, json_object_get(row, "payload"));
     losses_take_event(l, losses_text(row, "aggregateid"), json_object_get(row, "payload"));
 }
 
 static void take_import(struct losses *l, json_t *row)
 {
+    losses_note_sequence(l, json_object_get(row, "payload"));
     losses_take_import(l, json_object_get(row, "payload"));
+}
+
+static void take_backup_sequence(struct losses *l, json_t *row)
+{
+    l->sequences.last_in_backup = MAX(l->sequences.last_in_backup, losses_number(row, "sequence"));
+}
+
+static void take_oversold(struct losses *l, json_t *row)
+{
+    uint32_t units;
+    if (held_back_read_oversold(str_from(losses_text(row, "reason")), &units)) {
+        json_object_set_new(l->oversold, losses_text(row, "sku"), json_integer(units));
+    }
 }
 
 static void take_pruned_shipped(struct losses *l, json_t *row)
@@ -162,6 +187,7 @@ static void take_pruned_shipped(struct losses *l, json_t *row)
 
 static void take_stray(struct losses *l, json_t *row)
 {
+    json_object_set_new(json_object_get(row, "payload"), "is_stray", json_true());
     json_array_append(l->strays, row);
 }
 
@@ -274,6 +300,17 @@ uint64_t losses_old_below(const struct losses *l)
     return l->backup.new_index - SAME_CLUSTER;
 }
 
+/* Reads what only SKUs with missing units need. */
+static enum ctl_exit read_for_missing_units(struct losses *l, struct ctl_servers *s)
+{
+    char sql[512];
+    losses_sort_sequences(l);
+    snprintf(sql, sizeof sql, BACKUP_SEQUENCE_SQL, losses_old_below(l));
+    enum ctl_exit rv = read_servers(l, s, "holdfast.pruned", sql, take_backup_sequence);
+    snprintf(sql, sizeof sql, OVERSOLD_SQL, losses_old_below(l));
+    return rv == CTL_OK ? read_servers(l, s, "holdfast.stock_changes", sql, take_oversold) : rv;
+}
+
 enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
 {
     const struct backup_point *b = &l->backup;
@@ -289,6 +326,7 @@ enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
         snprintf(sql, sizeof sql, PRUNED_SHIPPED_SQL, old_below);
         rv = read_servers(l, s, "holdfast.shipments", sql, take_pruned_shipped);
     }
+    rv = rv == CTL_OK && losses_knows_shelf(l) ? read_for_missing_units(l, s) : rv;
     snprintf(sql, sizeof sql, STRAYS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
     rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_stray) : rv;
     losses_take_strays(l);

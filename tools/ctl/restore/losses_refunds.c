@@ -50,6 +50,7 @@ struct platform_total {
     const char *payment, *order, *currency, *reason;
     int64_t amount;
     int64_t as_of_ms;
+    const char *key; /* NULL: it writes no units off, or may cancel missing ones */
 };
 
 static int64_t time_of(const json_t *event)
@@ -73,6 +74,9 @@ static void add_total_command(struct losses *l, json_t *row, const struct platfo
     if (total->reason[0] != '\0') {
         text_appendf(&options, " --reason=%s", shell_word(total->reason));
     }
+    if (total->key != NULL) {
+        text_appendf(&options, " --idempotency-key %s", total->key);
+    }
     losses_add_command(row, "command", "payment refunded --total %" PRId64 " --currency %s%s -- %s",
                        total->amount, shell_word(total->currency), text_cstring(&options),
                        shell_word(total->payment));
@@ -81,9 +85,21 @@ static void add_total_command(struct losses *l, json_t *row, const struct platfo
     text_close(&options);
 }
 
-static bool is_report(const json_t *event)
+/* Missing units leave an order in a refund of their own before the last one, so that a won dispute does not bring them back. A booked
+ * report would not repeat that, so this refund is listed like one of the shop. */
+static bool is_of_missing_units(const struct losses *l, const json_t *event)
 {
-    return losses_is_refund(event) && strcmp(losses_text(event, "by"), PLATFORM) == 0;
+    json_t *lines = losses_refunded_lines(event);
+    bool has_units = json_array_size(lines) > 0;
+    json_decref(lines);
+    return has_units && losses_is_type(event, "order.partially_refunded") &&
+           losses_is_booked(l, event);
+}
+
+static bool is_report(const struct losses *l, const json_t *event)
+{
+    return losses_is_refund(event) && strcmp(losses_text(event, "by"), PLATFORM) == 0 &&
+           !is_of_missing_units(l, event);
 }
 
 /* Returns the first of the consecutive reports that end with this one, or NULL if another report follows it. */
@@ -99,9 +115,9 @@ static const json_t *find_first_report(const struct losses *l, const json_t *eve
             continue;
         }
         if (is_after) {
-            return is_report(event) ? NULL : first;
+            return is_report(l, event) ? NULL : first;
         }
-        if (!is_report(event)) {
+        if (!is_report(l, event)) {
             first = NULL;
         } else if (first == NULL) {
             first = event;
@@ -176,6 +192,11 @@ static void list_reports(struct losses *l, const char *order, const json_t *last
     total.reason = losses_text(last, "reason");
     total.amount = after;
     total.as_of_ms = time_of(last);
+    if (losses_is_booked(l, last)) {
+        char step[40];
+        snprintf(step, sizeof step, "report-%" PRId64, losses_number(last, "sequence"));
+        total.key = losses_refund_key(l, last, step, order);
+    }
     add_total_command(l, row, &total);
 }
 
@@ -240,7 +261,7 @@ static void add_refund_command(struct losses *l, json_t *row, const char *order,
         losses_add_task(row, "raise_format");
     }
     losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
-                       text_cstring(&options), losses_key(l, step, order));
+                       text_cstring(&options), losses_refund_key(l, units, step, order));
     losses_expect(l, row,
                   json_pack("{s:s, s:s, s:O}", "action", "order.refund", "order", order, "amount",
                             json_object_get(row, "amount")));
@@ -285,7 +306,7 @@ static bool list_restock(struct losses *l, const char *order, const json_t *even
 void losses_list_refund(struct losses *l, const char *order, const json_t *money,
                         const json_t *units, bool in_cluster)
 {
-    if (is_report(money)) {
+    if (is_report(l, money)) {
         list_reports(l, order, money, units, in_cluster);
         return;
     }

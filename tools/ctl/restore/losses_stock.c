@@ -1,6 +1,6 @@
 /* The losses of stock. See losses.h.
  *
- * Lost stock changes, restocked refunds and the units of lost orders are added up for each SKU, because a lost order may have taken units of
+ * Lost stock changes, restocked refunds, cancelled missing units (losses_booked.c) and the units of lost orders are added up for each SKU, because a lost order may have taken units of
  * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed,
  * because PostgreSQL may lack the last orders that took them. The units of lost orders are also recorded as withheld or departed,
  * for later stock counts: proto/recovery/withheld.h.
@@ -34,7 +34,8 @@ _Static_assert(HELD_BACK_INDEX_MIN <= RESTORE_INDEX_GAP && HELD_BACK_TERM_MIN <=
 struct sku_loss {
     const char *id;
     int64_t sum, held, departed;
-    int64_t missing;             /* see losses_count_missing */
+    int64_t missing;             /* that the SKU must have afterwards */
+    const json_t *figures;       /* see losses_follow_figures */
     const json_t *first_entry;   /* its oldest lost ledger entry, or NULL */
     Holdfast__Response *before;  /* NULL: the cluster lacks the SKU */
     struct losses_command *step; /* the current one */
@@ -61,11 +62,12 @@ static bool oversells(const struct losses *l, const struct sku_loss *s, int64_t 
 }
 
 /* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
- * that of a missing unit, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
+ * that of a missing unit before format 9, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
 static bool can_write_off(const struct losses *l, const struct sku_loss *s, int64_t units)
 {
-    return l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) &&
-           losses_number(l->returned, s->id) == 0 && !oversells(l, s, units);
+    bool is_undone = !losses_knows_shelf(l) && losses_number(l->returned, s->id) != 0;
+    return l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) && !is_undone &&
+           !oversells(l, s, units);
 }
 
 static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t units,
@@ -236,6 +238,30 @@ static enum ctl_exit take_off_sale(struct losses *l, struct sku_loss *skus, size
     return rv;
 }
 
+/* Whether the SKU had or has missing units, or may have got some from take_off_sale. */
+static bool may_have_missing(const struct losses *l, const struct sku_loss *s)
+{
+    const Holdfast__Sku *sku = s->before->skus->items[0];
+    return s->missing > 0 || sku->missing > 0 || sku->available + s->sum < 0 ||
+           json_object_get(l->oversold, s->id) != NULL ||
+           json_is_true(json_object_get(s->figures, "must_record"));
+}
+
+static enum ctl_exit state_oversold(struct losses *l, struct sku_loss *skus, size_t count)
+{
+    struct losses_command *counts = check_calloc(count, sizeof counts[0]);
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && i < count; i++) {
+        struct sku_loss *s = &skus[i];
+        if (s->before != NULL && may_have_missing(l, s)) {
+            rv = losses_prepare_oversold(l, s->id, s->figures, &counts[i], s->reason);
+        }
+    }
+    rv = rv == CTL_OK ? losses_submit_together(l, counts, count) : rv;
+    free(counts);
+    return rv;
+}
+
 /* Marks the row if orders lack units after the write-off, as when two histories have sold the same ones. */
 static enum ctl_exit mark_missing_units(struct losses *l, const char *id, json_t *row)
 {
@@ -335,12 +361,40 @@ static json_t *index_first_entries(const struct losses *l)
     return entries;
 }
 
+/* Returns a new object with the missing units in each SKU's figures. */
+static json_t *list_missing(json_t *figures)
+{
+    json_t *missing = json_object(), *value;
+    const char *sku;
+    json_object_foreach(figures, sku, value)
+    {
+        losses_count(missing, sku, losses_number(value, "missing"));
+    }
+    return missing;
+}
+
+/* A SKU's missing units can change although it has no sum, for example by a repeated late payment. */
+static void add_to_sums(struct losses *l, json_t *skus)
+{
+    json_t *value;
+    const char *sku;
+    json_object_foreach(skus, sku, value)
+    {
+        losses_count(l->units, sku, 0);
+    }
+}
+
 static enum ctl_exit settle_skus(struct losses *l)
 {
     struct sku_loss *skus = check_calloc(WINDOW_SKUS, sizeof skus[0]);
     struct losses_command *steps = check_calloc(WINDOW_SKUS, sizeof steps[0]);
     enum ctl_exit rv = CTL_OK;
-    json_t *missing = losses_count_missing(l), *first_entries = index_first_entries(l);
+    bool knows_shelf = losses_knows_shelf(l);
+    json_t *figures = knows_shelf ? losses_follow_figures(l) : NULL;
+    json_t *missing = knows_shelf ? list_missing(figures) : losses_count_missing(l);
+    json_t *first_entries = index_first_entries(l);
+    add_to_sums(l, figures);
+    add_to_sums(l, l->oversold);
     void *next = json_object_iter(l->units);
     while (rv == CTL_OK && next != NULL) {
         size_t count = 0;
@@ -352,6 +406,7 @@ static enum ctl_exit settle_skus(struct losses *l)
                                   .step = &steps[count],
                                   .sum = losses_number(l->units, id),
                                   .missing = losses_number(missing, id),
+                                  .figures = json_object_get(figures, id),
                                   .departed = l->format > 1 ? losses_number(l->departed, id) : 0,
                                   .first_entry = json_object_get(first_entries, id),
                                   .held = l->format > 1 ? losses_number(l->held_back, id) : 0};
@@ -363,11 +418,13 @@ static enum ctl_exit settle_skus(struct losses *l)
         rv = rv == CTL_OK ? record_units(l, skus, count, false) : rv;
         rv = rv == CTL_OK ? record_units(l, skus, count, true) : rv;
         rv = rv == CTL_OK ? take_off_sale(l, skus, count) : rv;
+        rv = rv == CTL_OK && knows_shelf ? state_oversold(l, skus, count) : rv;
         for (size_t i = 0; i < count; i++) {
             rv = rv == CTL_OK ? finish_sku(l, &skus[i]) : rv;
             ctl_free(skus[i].before);
         }
     }
+    json_decref(figures);
     json_decref(missing);
     json_decref(first_entries);
     free(steps);
@@ -465,6 +522,7 @@ enum ctl_exit losses_settle_stock(struct losses *l)
                           losses_text(change, "by"), "reason", ctl_text_or_null(reason));
     }
     losses_count_taken_from_stock(l);
+    losses_book_cancelled(l);
     enum ctl_exit rv = settle_skus(l);
     rv = rv == CTL_OK ? losses_repeat_ends(l) : rv;
     rv = rv == CTL_OK ? losses_repeat_counts(l, false) : rv;

@@ -218,6 +218,7 @@ void losses_list_strays(struct losses *l)
         json_t *row = losses_add(l, "other_history", find_subject(event), LOSS_MANUAL,
                                  "%s happened on the rolled-back nodes", type);
         describe_change(row, event);
+        json_object_del(event, "is_stray");
         losses_set_change(row, "other_history", "{s:s, s:O}", "type", type, "event", event);
         losses_add_task(row, "repeat_by_hand");
     }

@@ -1,0 +1,131 @@
+/* The refunds and exchanges whose effect on the stock is booked in advance. Since data format 9. See losses.h.
+ *
+ * A refund without restocking writes its units off, except those that cancel missing ones. So its effect depends on the order of the
+ * SKU's changes, which a restore does not repeat. Its listed command therefore has a key that makes it write off all of its units
+ * (command.is_booked). The units that cancelled missing ones count as a lost delivery, as restocked units do.
+ *
+ * Failure mode: only the lack of a ledger entry shows that a unit was missing, and PostgreSQL can lack the entry of another shard.
+ * After such a gap in the events, the units count as written off, so too few are on sale. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "proto/recovery/restore_key.h"
+#include "tools/ctl/restore/losses.h"
+
+/* Clearing a rehearsal restocks what its refunds have written off, so these may cancel missing units as usual. */
+bool losses_is_booked(const struct losses *l, const json_t *event)
+{
+    return losses_knows_shelf(l) && json_object_get(event, "rehearsal") == NULL;
+}
+
+const char *losses_refund_key(const struct losses *l, const json_t *event, const char *step,
+                              const char *id)
+{
+    char name[64];
+    snprintf(name, sizeof name, "%s%s", losses_is_booked(l, event) ? RESTORE_STEP_BOOKED : "",
+             step);
+    return losses_key(l, name, id);
+}
+
+/* ---- gaps in the events ---- */
+
+void losses_note_sequence(struct losses *l, const json_t *event)
+{
+    struct losses_sequences *s = &l->sequences;
+    if (s->count == s->capacity) {
+        s->capacity = 2 * s->capacity + 1024;
+        s->items = check_realloc(s->items, s->capacity * sizeof s->items[0]);
+    }
+    s->items[s->count++] = losses_number(event, "sequence");
+}
+
+static int by_value(const void *a, const void *b)
+{
+    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+    return (x > y) - (x < y);
+}
+
+void losses_sort_sequences(struct losses *l)
+{
+    if (l->sequences.count > 0) {
+        qsort(l->sequences.items, l->sequences.count, sizeof l->sequences.items[0], by_value);
+    }
+}
+
+/* The ledger entries of a refund or an exchange directly precede its event, one for each SKU at most. */
+static bool has_all_entries(const struct losses *l, const json_t *event, size_t skus)
+{
+    const struct losses_sequences *s = &l->sequences;
+    int64_t end = losses_number(event, "sequence");
+    for (int64_t sequence = end - (int64_t)skus; sequence < end; sequence++) {
+        if (sequence > s->last_in_backup &&
+            (s->count == 0 ||
+             bsearch(&sequence, s->items, s->count, sizeof s->items[0], by_value) == NULL)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- units that cancelled missing ones ---- */
+
+json_t *losses_count_unrestocked(const struct losses *l, const json_t *event)
+{
+    json_t *units = json_object();
+    const json_t *next =
+        losses_find_event(l, losses_text(event, "replaced_by"), "order.exchange_placed");
+    if (json_is_true(json_object_get(event, "restocked")) || losses_restores_units(event)) {
+        return units;
+    }
+    if (losses_is_refund(event)) {
+        losses_count_lines(l, units, event, "refunded_now", 1);
+    } else if (losses_is_type(event, "order.exchanged") && next != NULL) {
+        losses_count_lines(l, units, event, "refunded_now", 1);
+        losses_count_passed_on(l, units, event, next, -1);
+    }
+    return units;
+}
+
+void losses_count_cancelled(const struct losses *l, json_t *counts, const char *order,
+                            int64_t factor)
+{
+    const json_t *events = json_object_get(l->orders, order);
+    bool is_known = losses_is_booked(l, losses_last_event(l, order));
+    json_t *given = json_object(), *value;
+    const char *sku;
+    for (size_t i = 0; is_known && i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        json_t *units = losses_count_unrestocked(l, event);
+        /* The events of a second history have their own sequence numbers. */
+        is_known = json_object_get(event, "is_stray") == NULL &&
+                   has_all_entries(l, event, json_object_size(units));
+        json_object_foreach(units, sku, value)
+        {
+            losses_count(given, sku, json_integer_value(value));
+        }
+        json_decref(units);
+    }
+    json_object_foreach(given, sku, value)
+    {
+        int64_t units =
+            json_integer_value(value) - losses_number(json_object_get(l->written_off, order), sku);
+        if (is_known && units > 0) {
+            losses_count(counts, sku, factor * units);
+        }
+    }
+    json_decref(given);
+}
+
+void losses_book_cancelled(struct losses *l)
+{
+    const char *order;
+    json_t *events;
+    json_object_foreach(l->orders, order, events)
+    {
+        const char *first = losses_first_order(losses_last_event(l, order));
+        if (json_object_get(l->absent, first != NULL ? first : order) == NULL) {
+            losses_count_cancelled(l, l->units, order, 1);
+        }
+    }
+}
