@@ -46,7 +46,8 @@ def make_story(chance: random.Random) -> str:
     before += [make_step(chance, orders, "buy") for _ in range(2)]
     lost: list[str] = []
     for part, most in (before, 5), (lost, 12):
-        part += [make_step(chance, orders, verb) for verb in chance.choices(list(STEPS), list(STEPS.values()), k=chance.randint(1, most))]
+        verbs = chance.choices(list(STEPS), list(STEPS.values()), k=chance.randint(1, most))
+        part += [make_step(chance, orders, verb) for verb in verbs]
     after = [f"win {name}" for name in orders if f"chargeback {name}" in before + lost]
     # A restore does not tell an order that its units were restocked: docs/reference/restore-losses.md#refunds.
     inexact = {f"win {step.split()[1]}" for step in lost if step.startswith("restock")}

@@ -68,7 +68,7 @@ def test_a_ledger_entry_that_postgres_lacks_adds_no_unit() -> None:
         shop.save()
         shop.ctl("order", "refund", order, "--line", "mug=1")
         shop.wait_for_database()
-        shop.server.sql("""DELETE FROM holdfast.outbox WHERE type = 'stock.changed' AND payload ->> 'kind' = 'refund'""", shop.url)
+        shop.server.sql("DELETE FROM holdfast.outbox WHERE type = 'stock.changed' AND payload ->> 'kind' = 'refund'", shop.url)
         shop.apply(shop.restore())
         assert shop.figures("mug", "available", "on_hand") == (6, 7)
 

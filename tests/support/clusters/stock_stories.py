@@ -77,7 +77,8 @@ class Play:
     def _change_stock(self, verb: str, sku: str, units: int) -> bool:
         if verb == "floor":
             return bool(self.shop.ctl("sku", "put", f"{self.name}-{sku}", "--floor", units))
-        action, field = {"deliver": ("adjustments", "delta"), "break": ("write-off", "units"), "count": ("count", "on_hand")}[verb]
+        action, field = {"deliver": ("adjustments", "delta"), "break": ("write-off", "units"),
+                         "count": ("count", "on_hand")}[verb]
         return self._call("POST", f"/v1/skus/{self.name}-{sku}/{action}", {field: units}).status < 300
 
     def _place(self, verb: str, name: str, units: dict[str, int], part: int) -> bool:
@@ -85,7 +86,8 @@ class Play:
                                                    "lines": self._lines(units, unit_price=PRICE)})
         if answer.status != 201:
             return False
-        order = self.orders[name] = Order(answer.json["order_id"], answer.json["order_id"], PRICE * sum(units.values()), part == 1)
+        order_id = answer.json["order_id"]
+        order = self.orders[name] = Order(order_id, order_id, PRICE * sum(units.values()), part == 1)
         if verb == "lapse":
             self.shop.cluster.wait("the expiry", lambda: self._read(order)["status"] == "expired")
         return verb != "buy" or self._change_order("pay", order, {}, [], part)
@@ -97,8 +99,9 @@ class Play:
         if verb == "chargeback" and status != "paid":
             return False  # It would leave no event, so PostgreSQL could not record it.
         if verb in ("chargeback", "win"):
-            return self.shop.cluster.ctl("payment", "refunded", payment, "--order", order.first_id, "--currency", "EUR", "--as-of", "now",
-                                         "--total", order.amount if verb == "chargeback" else 0, status=None).returncode == 0
+            total = order.amount if verb == "chargeback" else 0
+            return self.shop.cluster.ctl("payment", "refunded", payment, "--order", order.first_id, "--currency", "EUR",
+                                         "--as-of", "now", "--total", total, status=None).returncode == 0
         if verb == "pay":
             body = {"payment_id": payment, "amount": order.amount, "currency": "EUR"}
         elif verb == "restock":

@@ -1,7 +1,7 @@
 /* The losses of stock. See losses.h.
  *
- * Lost stock changes, restocked refunds, cancelled missing units (losses_booked.c) and the units of lost orders are added up for each SKU, because a lost order may have taken units of
- * a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed,
+ * Lost stock changes, restocked refunds, cancelled missing units (losses_booked.c) and the units of lost orders are added up for
+ * each SKU, because a lost order may have taken units of a lost delivery. A negative sum is taken off sale at once. A positive sum is only listed,
  * because PostgreSQL may lack the last orders that took them. The units of lost orders are also recorded as withheld or departed,
  * for later stock counts: proto/recovery/withheld.h.
  *
