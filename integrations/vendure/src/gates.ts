@@ -26,7 +26,11 @@ export class HoldfastGates {
         if (dropLines(order, link?.reservation).length === 0) return
         // A payment plug-in's webhook, which has no session, makes this transition after the platform has taken the money.
         // A refusal would lose the payment, so `placed` and holdfast decide instead.
-        if (isWebhook(ctx)) return
+        if (isWebhook(ctx)) {
+            // The worker needs a link to return a payment that does not cover the cart.
+            if (!link) await links.save({ orderId: order.id, channelToken: ctx.channel.token, state: "cart" })
+            return
+        }
         const refusal = mismatch(order, link?.reservation)
         const needsDrop = dropLines(order).length > 0
         if (refusal && needsDrop) return refusal

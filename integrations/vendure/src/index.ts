@@ -21,9 +21,12 @@ import { exemptWebhooks } from "./carts/webhooks.js"
 import { HoldfastCartWorker } from "./carts/worker.js"
 import { HoldfastGates } from "./gates.js"
 import { HoldfastLink } from "./link.js"
+import { HoldfastNotes } from "./notes.js"
 import { type CartOptions, type CartsOnlyOptions, type HoldfastOptions, OPTIONS, type Options, validateOptions } from "./options.js"
+import { HoldfastRepayments } from "./repay.js"
 import { HoldfastRoutes } from "./routes.js"
 import { HoldfastSync } from "./sync.js"
+import { HoldfastUnrecordedPayments } from "./unrecorded.js"
 
 export type { CartOptions, CartsOnlyOptions, HoldfastOptions }
 let options: Options
@@ -51,7 +54,7 @@ async function synchronize(injector: Injector): Promise<void> {
     entities: () => options.carts ? [HoldfastLink, HoldfastCart, HoldfastChange] : [HoldfastLink],
     controllers: [HoldfastRoutes],
     providers: [
-        HoldfastGates, HoldfastSync,
+        HoldfastGates, HoldfastNotes, HoldfastRepayments, HoldfastSync, HoldfastUnrecordedPayments,
         HoldfastCartEvents, HoldfastCartGates, HoldfastCartOrders, HoldfastCartWorker, HoldfastOutbox, HoldfastReservations,
         HoldfastStock, HoldfastSupport, HoldfastWatchdog,
         { provide: APP_INTERCEPTOR, useClass: HoldfastMutationInterceptor },
@@ -106,7 +109,9 @@ export class HoldfastPlugin {
     constructor(
         events: EventBus, gates: HoldfastGates, db: TransactionalConnection, private config: ConfigService,
         private modules: ModuleRef, cartGates: HoldfastCartGates, cartEvents: HoldfastCartEvents,
+        unrecorded: HoldfastUnrecordedPayments,
     ) {
+        unrecorded.watch()
         // Blocking handlers run in the transaction that publishes the event.
         events.registerBlockingEventHandler({
             id: "holdfast-placed", event: OrderPlacedEvent,
@@ -120,8 +125,10 @@ export class HoldfastPlugin {
         })
         events.registerBlockingEventHandler<InstanceType<typeof CHANGES[number]>>({
             id: "holdfast-changed", event: CHANGES,
-            handler: async ({ ctx, order }) =>
-                void await db.getRepository(ctx, HoldfastLink).increment({ orderId: order.id }, "due", 1),
+            handler: async ({ ctx, order }) => {
+                // A change ends the pause of an order that waits for a payment or for the retry of a refund.
+                await db.getRepository(ctx, HoldfastLink).update({ orderId: order.id }, { due: () => "due + 1", retryAtMs: 0 })
+            },
         })
         if (!options.carts) return
         cartEvents.register()

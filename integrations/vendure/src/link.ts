@@ -17,7 +17,8 @@ export class HoldfastLink extends VendureEntity {
     @Column() channelToken!: string
     /**
      * A "cart" becomes "paying" when Vendure places the order. holdfast's answer makes it "sold", "refused" or "review". An order
-     * that shares its stock with carts is "confirming" while that answer is outstanding.
+     * that shares its stock with carts is "confirming" while that answer is outstanding. A "cart" whose payments do not place
+     * the order becomes "refused" too.
      */
     @Column("varchar") state!: "cart" | "paying" | "confirming" | "sold" | "refused" | "review"
     @Index() @Column("varchar", { nullable: true }) reservationId!: string | null
@@ -29,5 +30,6 @@ export class HoldfastLink extends VendureEntity {
     /** The number of changes since the order was last synchronized. */
     @Index() @Column("int", { default: 0 }) due!: number
     @Column("double precision", { default: 0 }) retryAtMs!: number
+    /** Unused. Removing the column would need a migration. */
     @Column("text", { nullable: true }) lastNote!: string | null
 }

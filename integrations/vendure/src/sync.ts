@@ -15,18 +15,20 @@ import { reportShipments } from "./carts/units.js"
 import { variantIds } from "./carts/variants.js"
 import { ignore } from "./errors.js"
 import { HoldfastLink } from "./link.js"
+import { HoldfastNotes } from "./notes.js"
 import { OPTIONS, type Options } from "./options.js"
 import { reportRefunds } from "./refunds.js"
-import { cancelRefused, findPaymentIds, repay, repaymentNote } from "./repay.js"
+import { HoldfastRepayments, isRepaid } from "./repay.js"
 
 const RELATIONS = ["lines.productVariant", "payments.refunds", "fulfillments.lines"] as const
-type Step = (ctx: RequestContext, order: Order, link: HoldfastLink) => Promise<unknown>
+type Step<Result = unknown> = (ctx: RequestContext, order: Order, link: HoldfastLink) => Promise<Result>
 
 @Injectable()
 export class HoldfastSync {
     constructor(
         private holdfast: Holdfast, private db: TransactionalConnection, private orders: OrderService,
         private contexts: RequestContextService, @Inject(OPTIONS) private options: Options, private stock: HoldfastStock,
+        private repayments: HoldfastRepayments, private notes: HoldfastNotes,
     ) {}
 
     async run(endMs: number): Promise<void> {
@@ -36,28 +38,55 @@ export class HoldfastSync {
             if (Date.now() > endMs) return
             try {
                 // Separate transactions, so that a failed call to holdfast never undoes the record of moved money.
+                const awaitsPayment = link.state === "cart" && await this.locked(link, this.checkCart)
                 if (this.options.carts) await this.locked(link, this.prepare)
                 await this.locked(link, this.confirm)
-                await this.moveMoney(await links.findOneByOrFail({ id: link.id }))
+                const awaitsRetry = await this.moveMoney(await links.findOneByOrFail({ id: link.id }))
                 await this.locked(link, this.report)
                 if (this.options.carts) await this.locked(link, this.shareStock)
-                await links.update({ id: link.id, due: link.due }, { due: 0 })
+                if (!awaitsPayment && !awaitsRetry) await links.update({ id: link.id, due: link.due }, { due: 0 })
             } catch (error) {
-                Logger.error(`Cannot synchronize the order with the ID ${link.orderId}: ${String(error)}`, "holdfast")
-                await links.update(link.id, { retryAtMs: Date.now() + RETRY_MS })
-                await this.locked(link, (...all) => this.note(...all, "An update failed and is retried. See the log."))
-                    .catch(() => undefined) // The same cause must not stop the other orders.
+                await this.retryLater(link, String(error))
             }
         }
     }
 
-    private async locked({ id, orderId, channelToken }: HoldfastLink, step: Step): Promise<void> {
+    /** Only the first failure after a change of the order is logged as an error. A longer pause of a refund is kept. */
+    private async retryLater(link: HoldfastLink, cause: string): Promise<void> {
+        const log = link.retryAtMs === 0 ? "error" : "verbose"
+        Logger[log](`Cannot synchronize the order with the ID ${link.orderId}: ${cause}`, "holdfast")
+        const retryAtMs = Date.now() + RETRY_MS
+        await this.db.rawConnection.getRepository(HoldfastLink).update({ id: link.id, retryAtMs: LessThan(retryAtMs) }, { retryAtMs })
+        await this.locked(link, (ctx, order) => this.notes.addOnce(ctx, order, "An update failed and is retried. See the log.", cause))
+            .catch(() => undefined) // The same cause must not stop the other orders.
+    }
+
+    private async locked<Result>({ id, orderId, channelToken }: HoldfastLink, step: Step<Result>): Promise<Result> {
         const context = await this.contexts.create({ apiType: "admin", channelOrToken: channelToken })
-        await this.db.withTransaction(context, async ctx => {
+        return this.db.withTransaction(context, async ctx => {
             const links = this.db.getRepository(ctx, HoldfastLink)
             await links.increment({ id }, "due", 0) // locks the row against other workers
-            await step(ctx, (await this.orders.findOne(ctx, orderId, [...RELATIONS]))!, await links.findOneByOrFail({ id }))
+            return step(ctx, (await this.orders.findOne(ctx, orderId, [...RELATIONS]))!, await links.findOneByOrFail({ id }))
         })
+    }
+
+    /** Returns whether there is a pause. Call it while the link is locked, so that the next change of the order ends the pause. */
+    private async pauseUntil(ctx: RequestContext, link: HoldfastLink, retryAtMs: number | undefined): Promise<boolean> {
+        if (retryAtMs === undefined) return false
+        await this.db.getRepository(ctx, HoldfastLink).update(link.id, { retryAtMs })
+        return true
+    }
+
+    /** Releases a cancelled cart, and refuses one whose payments have not placed it in time. Returns whether it still has time. */
+    private checkCart: Step<boolean> = async (ctx, order, link) => {
+        if (link.state !== "cart") return false
+        const { refusal, retryAtMs } = await this.repayments.checkUnplaced(ctx, order, link.reservation?.sale_id)
+        if (link.reservationId && (refusal || order.state === "Cancelled")) {
+            await this.holdfast.call("cancelOrder", { path: { order: link.reservationId } })
+                .catch(ignore("ORDER_NOT_CANCELLABLE", "NOT_FOUND"))
+        }
+        if (refusal) await this.db.getRepository(ctx, HoldfastLink).update(link.id, { state: "refused", refusal })
+        return this.pauseUntil(ctx, link, retryAtMs)
     }
 
     /** A drop that shares its stock is counted before the confirmation, as a cart is. */
@@ -82,22 +111,22 @@ export class HoldfastSync {
         const problem = answer instanceof HoldfastError ? answer.problem : null
         if (problem && "review_reason" in problem) {
             await links.update(link.id, { state: "review", refusal: String(problem.review_reason) })
-            return this.note(ctx, order, link, `The payment was neither settled nor returned. ${problem.detail}`)
+            return this.notes.addOnce(ctx, order, `The payment was neither settled nor returned. ${problem.detail}`)
         }
         await links.update(link.id, { state: problem ? "refused" : "sold", refusal: problem?.code ?? null })
     }
 
-    /** Settles, voids or refunds. A failure leaves its trace on the payment, and `report` tells the staff. */
-    private async moveMoney(link: HoldfastLink): Promise<void> {
-        if (link.state === "sold") return this.locked(link, this.settle)
-        if (link.state !== "refused") return
+    /** Settles, voids or refunds. Returns whether a void or refund has failed and waits for its retry. */
+    private async moveMoney(link: HoldfastLink): Promise<boolean> {
+        if (link.state === "sold") await this.locked(link, this.settle)
+        if (link.state !== "refused") return false
         const reason = `The reserved articles could not be sold (${link.refusal}).`
-        await this.locked(link, (ctx, order) => cancelRefused(this.orders, ctx, order, reason))
-        for (const id of await findPaymentIds(this.db, link.orderId)) {
-            await this.locked(link, (ctx, order) => repay(this.orders, ctx, order, id, reason))
-        }
+        await this.locked(link, (ctx, order) => this.repayments.cancel(ctx, order, reason))
+        const cause = await this.repayments.attempt(link.orderId, reason, step => this.locked(link, step))
+        return this.locked(link, async (ctx, order) => this.pauseUntil(ctx, link, await this.repayments.review(ctx, order, cause)))
     }
 
+    /** A failure leaves its trace on the payment, and `report` tells the staff. */
     private settle: Step = async (ctx, order) => {
         for (const { id } of order.payments.filter(payment => payment.state === "Authorized")) {
             if (order.state === "Cancelled") await this.orders.cancelPayment(ctx, id)
@@ -107,24 +136,14 @@ export class HoldfastSync {
 
     /** Tells holdfast about cancelled units and returned money, and tells the staff about any difference that remains. */
     private report: Step = async (ctx, order, link) => {
-        const path = { order: link.reservationId! }
         const { taken, refunded } = money(order)
-        if (link.state === "cart") {
-            if (order.state === "Cancelled") {
-                await this.holdfast.call("cancelOrder", { path }).catch(ignore("ORDER_NOT_CANCELLABLE"))
-            }
-            if (taken > refunded) {
-                await this.note(ctx, order, link, "A payment does not cover the cart. Refund it unless the rest is paid.")
-            }
-        } else if (link.state === "refused") {
-            const note = repaymentNote(order)
-            if (note) return this.note(ctx, order, link, note)
+        if (link.state === "refused" && isRepaid(order)) {
             await this.holdfast.call("paymentReturned", { path: { payment: paymentId(order) } }).catch(ignore("NOT_FOUND"))
         } else if (link.state === "sold") {
             const sold = await reportRefunds(this.holdfast, order, link.reservationId!)
             const expected = sold.amount - sold.refunded_amount
             if (expected !== taken - refunded) {
-                await this.note(ctx, order, link, `The shop should keep ${expected} of the payment and has `
+                await this.notes.addOnce(ctx, order, `The shop should keep ${expected} of the payment and has `
                     + `${taken - refunded} (in minor units). Compare the payments and refunds with the order ${sold.order_id}.`)
             }
         }
@@ -140,12 +159,5 @@ export class HoldfastSync {
         } finally {
             await this.stock.match(ctx, variantIds(order))
         }
-    }
-
-    private async note(ctx: RequestContext, order: Order, link: HoldfastLink, note: string): Promise<void> {
-        if (note === link.lastNote) return
-        Logger.warn(`Order ${order.code}: ${note}`, "holdfast")
-        await this.orders.addNoteToOrder(ctx, { id: order.id, note: `holdfast: ${note}`, isPublic: false })
-        await this.db.getRepository(ctx, HoldfastLink).update(link.id, { lastNote: note })
     }
 }

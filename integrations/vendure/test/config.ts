@@ -10,22 +10,28 @@ process.env.VENDURE_DISABLE_TELEMETRY = "true"
 
 /** What the payment platform was asked to do, by order code. */
 export const platform = new Map<string, string[]>()
-export const outage = { refunds: false }
+export const outage = { refunds: false, captures: false }
+/** What happens while Vendure waits for the payment platform. */
+export const duringCall: { charge?: () => Promise<void>, refund?: () => Promise<void> } = {}
 const record = (order: vendure.Order, action: string) => platform.set(order.code, [...platform.get(order.code) ?? [], action])
 const card = new vendure.PaymentMethodHandler({
     code: "card", description: [], args: {},
-    createPayment: async (_ctx, order, amount, _args, metadata) => {
+    createPayment: async (_ctx, order, due, _args, metadata) => {
+        const amount = Number(metadata.part ?? due)
+        await duringCall.charge?.()
         await sleep(Number(metadata.delayMs ?? 0))
         record(order, `${metadata.direct ? "charge" : "authorize"} ${amount}`)
         return { amount, state: metadata.direct ? "Settled" : "Authorized", metadata }
     },
     settlePayment: (_ctx, order, payment) => {
+        if (outage.captures) throw new Error("The payment platform is unavailable.")
         if (payment.metadata.captureFails) return { success: false, errorMessage: "declined" }
         record(order, "capture")
         return { success: true }
     },
     cancelPayment: (_ctx, order) => (record(order, "void"), { success: true }),
-    createRefund: (_ctx, _input, amount, order, payment) => {
+    createRefund: async (_ctx, _input, amount, order, payment) => {
+        await duringCall.refund?.()
         if (outage.refunds) throw new Error("The payment platform is unavailable.")
         record(order, `refund ${amount}`)
         return { state: payment.metadata.slowRefund ? "Pending" : "Settled" }
@@ -50,6 +56,8 @@ function automaticFulfillment(): vendure.OrderProcess<vendure.OrderState> {
 
 /** The warnings and errors of the plug-in. */
 export const logged: string[] = []
+/** Only its errors. */
+export const errors: string[] = []
 
 class Logger extends vendure.DefaultLogger {
     override warn(message: string, context?: string): void {
@@ -58,6 +66,7 @@ class Logger extends vendure.DefaultLogger {
 
     override error(message: string, context?: string, trace?: string): void {
         this.warn(message, context)
+        if (context === "holdfast") errors.push(message)
         super.error(message, context, trace)
     }
 }
@@ -66,6 +75,8 @@ export interface Settings {
     databaseUrl: string
     /** Without them, the shop has no plug-in. */
     holdfast?: Options
+    /** The module of another version of the plug-in. */
+    pluginUrl?: string
     /** The database is empty, and gets the tables and the first data. */
     isNew?: boolean
     runsTasks?: boolean
@@ -74,8 +85,9 @@ export interface Settings {
     isUnusual?: boolean
 }
 
-export function configure(settings: Settings): vendure.VendureConfig {
+export async function configure(settings: Settings): Promise<vendure.VendureConfig> {
     const { databaseUrl, holdfast, isNew = false, runsTasks = false, lacksScheduler, isUnusual } = settings
+    const plugin: typeof HoldfastPlugin = settings.pluginUrl ? (await import(settings.pluginUrl)).HoldfastPlugin : HoldfastPlugin
     return {
         apiOptions: { hostname: "127.0.0.1", port: 0 },
         authOptions: {
@@ -95,13 +107,13 @@ export function configure(settings: Settings): vendure.VendureConfig {
         plugins: [
             ...lacksScheduler ? [] : [vendure.DefaultSchedulerPlugin.init()],
             StripePlugin.init({}),
-            ...holdfast ? [HoldfastPlugin.init(holdfast)] : [],
+            ...holdfast ? [plugin.init(holdfast)] : [],
         ],
     }
 }
 
 export async function startVendure(settings: Settings): ReturnType<typeof vendure.bootstrap> {
-    const app = await vendure.bootstrap(configure(settings))
+    const app = await vendure.bootstrap(await configure(settings))
     if (!settings.isNew) return app
     await app.get(vendure.Populator).populateInitialData({
         defaultLanguage: vendure.LanguageCode.en, defaultZone: "Europe", collections: [],

@@ -3,13 +3,16 @@ import { HoldfastError } from "@holdfast/client"
 import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
 import { after, afterEach, before, test } from "node:test"
-import { outage } from "./config.js"
+import { errors, outage } from "./config.js"
 import {
-    admin, Browser, ctl, holdfast, network, platform, pruneOldOrder, relink, sql, start, startHoldfast, stop, synchronized,
+    admin, Browser, ctl, holdfast, network, passTime, platform, pruneOldOrder, relink, sql, start, startHoldfast, stop,
+    synchronized,
 } from "./shop.js"
 import {
     available, Buyer, cancelUnit, change, createDrop, createVariant, includeTaxInPrices, lateBuyer, refund, ship,
 } from "./steps.js"
+
+const HOUR_MS = 3600_000
 
 let socks: string
 
@@ -26,6 +29,14 @@ after(stop)
 
 const refunded = (buyer: Buyer, amount: number) =>
     until(`holdfast to have refunds of ${amount}`, async () => (await buyer.inHoldfast()).refunded_amount === amount)
+
+/** Waits until the worker has put the order aside for more than ten seconds, and returns until when. */
+async function pausedUntil(buyer: Buyer): Promise<number> {
+    return until("the order to be paused", async () => {
+        const [link] = await sql(`SELECT "retryAtMs" FROM holdfast_link WHERE "orderId" = $1`, buyer.id)
+        return link.retryAtMs > Date.now() + 10_000 && link.retryAtMs
+    })
+}
 
 async function paidBuyer(quantity = 1) {
     const drop = await createDrop(quantity)
@@ -161,6 +172,7 @@ test("an article that becomes a drop article after the gate is not sold", async 
     await admin.ask(`mutation { updateProductVariant(input: {id: ${variant}, customFields: {holdfast: true}}) { id } }`)
     await buyer.pay()
     await buyer.noted(/HOLDFAST_NO_RESERVATION/)
+    await synchronized(buyer.id)
     assert.deepEqual(platform.get(buyer.code), ["authorize 12490", "void"])
 })
 
@@ -203,7 +215,7 @@ test("a late payer's order is cancelled even while its refund throws, and is ref
     outage.refunds = true
     t.after(() => void (outage.refunds = false))
     await buyer.pay("direct: true")
-    await buyer.noted(/An update failed/)
+    await buyer.noted(/retried for a day/)
     await buyer.reaches("Cancelled", "refund_due")
     outage.refunds = false
     await buyer.reaches("Cancelled", "refunded")
@@ -221,11 +233,13 @@ test("Vendure's Stripe plug-in, which takes the money before the gate", { concur
         const buyer = await lateBuyer(), intent = await buyer.openStripe()
         intent.refusesRefunds = true
         await buyer.payAtStripe(intent)
-        await buyer.noted(/Return its payment by hand/)
+        await buyer.noted(/retried for a day/)
+        await passTime(buyer.id, HOUR_MS)
+        assert.ok(await pausedUntil(buyer) > Date.now() + HOUR_MS / 2)
         const { items } = await holdfast.call("listPayments", { query: { state: "to_return" } })
         assert.equal(items.find(item => item.payment_id === `vendure-${buyer.code}`)?.amount, 12490)
         intent.refusesRefunds = false
-        await refund(buyer, 12490)
+        await refund(buyer, 12490) // ends the pause
         await buyer.reaches("Cancelled", "refunded")
         assert.deepEqual(intent.refunds, [12490])
     }),
@@ -236,16 +250,58 @@ test("Vendure's Stripe plug-in, which takes the money before the gate", { concur
         const intent = await buyer.openStripe()
         await buyer.payAtStripe(intent)
         await buyer.noted(/HOLDFAST_NO_RESERVATION/)
+        await synchronized(buyer.id)
         assert.deepEqual([(await buyer.inVendure()).state, intent.refunds, await available(drop)], ["Cancelled", [12490], 1])
     }),
-    t.test("tells the staff about a payment for a cart that has grown since", async () => {
+    t.test("refunds a payment for a cart that has grown since, after the payment timeout", async () => {
         const buyer = await Buyer.atPayment(await createDrop(1)), intent = await buyer.openStripe()
         await change(buyer, `addItemToOrder(productVariantId: ${socks}, quantity: 1)`)
         await buyer.payAtStripe(intent)
-        await buyer.noted(/does not cover the cart/)
+        await pausedUntil(buyer)
         assert.equal((await buyer.inHoldfast()).status, "pending_payment")
+        await passTime(buyer.id, HOUR_MS)
+        await synchronized(buyer.id)
+        await buyer.reaches("Cancelled", "cancelled")
+        assert.deepEqual(intent.refunds, [12490])
+    }),
+    t.test("refunds a payment for a cart that has grown and has no reservation", async () => {
+        const [drop, buyer] = [await createDrop(1), await Buyer.register()]
+        await change(buyer, `addItemToOrder(productVariantId: ${drop.variant}, quantity: 1)`)
+        assert.equal(await buyer.proceed(), "HOLDFAST_NO_RESERVATION")
+        const intent = await buyer.openStripe()
+        await change(buyer, `addItemToOrder(productVariantId: ${socks}, quantity: 1)`)
+        await buyer.payAtStripe(intent)
+        await synchronized(buyer.id)
+        assert.deepEqual([(await buyer.inVendure()).state, intent.refunds], ["Cancelled", [12490]])
     }),
 ]).then(() => undefined))
+
+test("the rest of a payment confirms the order without waiting for the payment timeout", async () => {
+    const buyer = await Buyer.atPayment(await createDrop(1))
+    await buyer.pay("direct: true, part: 1000")
+    await pausedUntil(buyer)
+    await buyer.pay("direct: true")
+    await buyer.reaches("PaymentSettled", "paid")
+})
+
+test("a capture that keeps throwing is logged only at first", async t => {
+    const buyer = await Buyer.atPayment(await createDrop(1))
+    const nextFailure = async () => {
+        const read = async () => (await sql(`SELECT "retryAtMs" FROM holdfast_link WHERE "orderId" = $1`, buyer.id))[0].retryAtMs
+        await passTime(buyer.id, 10_000)
+        const earlier = await read()
+        await until("the capture to fail again", async () => await read() > earlier)
+    }
+    outage.captures = true
+    t.after(() => void (outage.captures = false))
+    await buyer.pay()
+    await buyer.noted(/An update failed/)
+    errors.length = 0
+    await nextFailure()
+    assert.deepEqual(errors, [])
+    outage.captures = false
+    await buyer.reaches("PaymentSettled", "paid")
+})
 
 test("a payment at Stripe is recorded while holdfast is away, and its order ships afterwards", async () => {
     const buyer = await Buyer.atPayment(await createDrop(1)), intent = await buyer.openStripe()

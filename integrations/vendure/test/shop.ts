@@ -123,6 +123,17 @@ export async function sql(statement: string, ...values: unknown[]): Promise<Json
     return (await database!.query(statement, values)).rows
 }
 
+/** Makes the order's notes and payments older, and its retries due that much earlier. The clocks and holdfast stay as they are. */
+export async function passTime(orderId: string, ms: number): Promise<void> {
+    const earlier = `- interval '${ms} milliseconds'`
+    const [{ has_carts }] = await sql("SELECT to_regclass('holdfast_change') IS NOT NULL AS has_carts")
+    await database!.query(`UPDATE holdfast_link SET "retryAtMs" = "retryAtMs" - ${ms} WHERE "orderId" = ${orderId};
+        UPDATE history_entry SET "createdAt" = "createdAt" ${earlier} WHERE "orderId" = ${orderId};
+        UPDATE payment SET "createdAt" = "createdAt" ${earlier} WHERE "orderId" = ${orderId}`)
+    if (!has_carts) return
+    await sql(`UPDATE holdfast_change SET "retryAtMs" = "retryAtMs" - ${ms} WHERE kind = 'repayment' AND subject = $1`, orderId)
+}
+
 export async function signInStaff(): Promise<void> {
     await admin.ask(`mutation { login(username: "anna", password: "test") { __typename } }`)
 }

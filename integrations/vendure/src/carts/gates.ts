@@ -27,9 +27,13 @@ export class HoldfastCartGates {
 
     /** Reserves the cart, or returns the reason why the order cannot proceed to payment. */
     async beforePayment(ctx: RequestContext, order: Order): Promise<string | undefined> {
-        if (isWebhook(ctx)) return
         const lines = unitsOf(await this.reservations.trackedLines(ctx, order))
         if (lines.length === 0) return
+        if (isWebhook(ctx)) {
+            // The worker needs the row to return a payment that does not cover the cart.
+            await this.reservations.create(ctx, order)
+            return
+        }
         if (lines.length > CART_LINES_MAX) return "HOLDFAST_CART_TOO_LARGE"
         // Each waiting checkout holds one of Vendure's few database connections, so only one waits during an outage.
         if (this.isUnavailable && this.waiting > 0) return this.whenUnavailable()

@@ -1,13 +1,14 @@
 // Makes holdfast and Vendure agree about one ordinary order. Every step starts from the current state of both, so it can be
 // repeated after a failure, a lost answer or a restart.
 import { Holdfast } from "@holdfast/client"
-import { Injectable } from "@nestjs/common"
-import {
-    type ID, Logger, Order, OrderService, type RequestContext, RequestContextService, TransactionalConnection,
-} from "@vendure/core"
+import { Inject, Injectable } from "@nestjs/common"
+import { type ID, Order, OrderService, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core"
 import { ignore, isRefusal } from "../errors.js"
-import { cancelRefused, findPaymentIds, repay, repaymentNote } from "../repay.js"
+import { HoldfastNotes } from "../notes.js"
+import { OPTIONS, type Options } from "../options.js"
+import { HoldfastRepayments } from "../repay.js"
 import { refundIfShort } from "./confirm.js"
+import { HoldfastOutbox } from "./outbox.js"
 import { CART_LINES_MAX, HoldfastReservations } from "./reservation.js"
 import { HoldfastStock } from "./stock.js"
 import { HoldfastCart } from "./tables.js"
@@ -26,24 +27,38 @@ export class HoldfastCartOrders {
     constructor(
         private holdfast: Holdfast, private db: TransactionalConnection, private orders: OrderService,
         private contexts: RequestContextService, private reservations: HoldfastReservations, private stock: HoldfastStock,
+        private outbox: HoldfastOutbox, private repayments: HoldfastRepayments, private notes: HoldfastNotes,
+        @Inject(OPTIONS) private options: Options,
     ) {}
 
     /** Each step has its own transaction, so that a failure never undoes the record of moved money. */
     async synchronize(orderId: ID): Promise<void> {
         const steps: Record<HoldfastCart["state"], Step> = {
-            cart: this.releaseIfAbandoned, paying: this.reserve, confirming: this.confirm, sold: this.report,
-            refused: this.cancel, repaying: this.checkRepayment, ended: (ctx, order) => this.count(ctx, order),
+            cart: this.checkCart, paying: this.reserve, confirming: this.confirm, sold: this.report,
+            refused: this.cancel, cancelled: this.followCancelled, fulfilled: (ctx, order) => this.count(ctx, order),
         }
         let cart = await this.db.rawConnection.getRepository(HoldfastCart).findOneBy({ orderId })
         try {
-            while (cart) {
-                if (cart.state === "repaying") await this.repayAll(cart)
-                cart = await this.locked(cart, (ctx, order, locked) => steps[locked.state](ctx, order, locked))
-            }
+            while (cart) cart = await this.locked(cart, (ctx, order, locked) => steps[locked.state](ctx, order, locked))
         } catch (error) {
             await this.locked(cart!, this.noteFailure).catch(() => undefined) // The first error is the one to report.
             throw error
         }
+    }
+
+    /** Handles an order's repayment that has become due, and schedules the next one if necessary. */
+    async repay(orderId: ID): Promise<void> {
+        const cart = await this.db.rawConnection.getRepository(HoldfastCart).findOneByOrFail({ orderId })
+        if (cart.state !== "cancelled") {
+            // The time for the rest of a payment is over, and `checkCart` decides.
+            await this.locked(cart, ctx => this.outbox.add(ctx, "order", [orderId]))
+            return
+        }
+        const cause = await this.repayments.attempt(orderId, reasonOf(cart), step => this.locked(cart, step))
+        await this.locked(cart, async (ctx, order) => {
+            const retryAtMs = await this.repayments.review(ctx, order, cause)
+            if (retryAtMs) await this.outbox.scheduleRepayment(ctx, orderId, retryAtMs)
+        })
     }
 
     /** Returns the cart if the step has changed its state. */
@@ -58,7 +73,7 @@ export class HoldfastCartOrders {
             const order = await this.orders.findOne(ctx, orderId, [...RELATIONS])
             await (order ? step(ctx, order, cart) : this.reservations.release(cart)).catch((error: unknown) => {
                 // These steps change the order. Only a rollback of the outermost transaction keeps Vendure from announcing that.
-                if (state === "refused" || state === "repaying") throw error
+                if (state === "refused" || state === "cancelled") throw error
                 // The others change only the cart, which must keep what they have sent to holdfast.
                 errors.push(error)
             })
@@ -69,9 +84,13 @@ export class HoldfastCartOrders {
         return changed
     }
 
-    private releaseIfAbandoned: Step = async (_ctx, order, cart) => {
+    /** Releases an abandoned checkout, and refuses a cart whose payments have not placed it in time. */
+    private checkCart: Step = async (ctx, order, cart) => {
+        const { refusal, retryAtMs } = await this.repayments.checkUnplaced(ctx, order, this.options.carts!.sale)
         const isOpen = order.state === "ArrangingPayment" || (cart.awaitsTransition && order.state !== "Cancelled")
-        if (!isOpen) await this.reservations.release(cart)
+        if (refusal || !isOpen) await this.reservations.release(cart)
+        if (refusal) this.decide(cart, refusal)
+        if (retryAtMs) await this.outbox.scheduleRepayment(ctx, order.id, retryAtMs)
     }
 
     /** The count comes first, so that the confirmation knows of every unit that staff have removed or given away. */
@@ -114,24 +133,20 @@ export class HoldfastCartOrders {
 
     private cancel: Step = async (ctx, order, cart) => {
         if (order.lines.some(line => fulfilledQuantity(order, line) > 0)) {
-            await this.note(ctx, order, cart, `Refused (${cart.refusal}), but already fulfilled. Check the stock.`)
-            cart.state = "ended"
+            await this.notes.addOnce(ctx, order, `Refused (${cart.refusal}), but already fulfilled. Check the stock.`)
+            cart.state = "fulfilled"
         } else {
-            await cancelRefused(this.orders, ctx, order, reasonOf(cart))
-            cart.state = "repaying"
+            await this.repayments.cancel(ctx, order, reasonOf(cart))
+            await this.outbox.scheduleRepayment(ctx, order.id)
+            cart.state = "cancelled"
         }
     }
 
-    private async repayAll(cart: HoldfastCart): Promise<void> {
-        for (const id of await findPaymentIds(this.db, cart.orderId)) {
-            await this.locked(cart, (ctx, order) => repay(this.orders, ctx, order, id, reasonOf(cart)))
-        }
-    }
-
-    private checkRepayment: Step = async (ctx, order, cart) => {
-        const note = repaymentNote(order)
-        if (note) await this.note(ctx, order, cart, note)
-        cart.state = "ended"
+    /** Another payment may have arrived, or a pending refund may have failed. A scheduled retry keeps its time. */
+    private followCancelled: Step = async (ctx, order) => {
+        const scheduled = await this.outbox.about("repayment", [String(order.id)])
+        if (scheduled.length === 0) await this.outbox.scheduleRepayment(ctx, order.id)
+        await this.count(ctx, order)
     }
 
     private async count(ctx: RequestContext, order: Order): Promise<void> {
@@ -154,14 +169,7 @@ export class HoldfastCartOrders {
 
     /** Staff need to know only while a buyer has paid and the outcome is open. */
     private noteFailure: Step = async (ctx, order, cart) => {
-        if (["cart", "sold", "ended"].includes(cart.state)) return
-        await this.note(ctx, order, cart, "An update failed and is retried. See the log.")
-    }
-
-    private async note(ctx: RequestContext, order: Order, cart: HoldfastCart, note: string): Promise<void> {
-        if (note === cart.lastNote) return
-        Logger.warn(`Order ${order.code}: ${note}`, "holdfast")
-        await this.orders.addNoteToOrder(ctx, { id: order.id, note: `holdfast: ${note}`, isPublic: false })
-        cart.lastNote = note
+        if (!["paying", "confirming", "refused"].includes(cart.state)) return
+        await this.notes.addOnce(ctx, order, "An update failed and is retried. See the log.")
     }
 }

@@ -21,13 +21,21 @@ export class HoldfastOutbox {
         await this.rows(ctx).insert({ kind: "comparison", subject: "" })
     }
 
+    /** Replaces the order's earlier repayment, if it has one. */
+    async scheduleRepayment(ctx: RequestContext, orderId: ID, retryAtMs = 0): Promise<void> {
+        const row = { kind: "repayment" as const, subject: String(orderId) }
+        await this.rows(ctx).delete(row)
+        await this.rows(ctx).insert({ ...row, retryAtMs })
+    }
+
     /** The oldest rows that are due. */
     due(kind: Kind, take: number): Promise<HoldfastChange[]> {
         return this.rows().find({ where: { kind, retryAtMs: LessThan(Date.now()) }, order: { id: "ASC" }, take })
     }
 
+    /** A row that waits longer than an ordinary retry is left out, because a running worker does not touch it either. */
     async oldest(): Promise<HoldfastChange | undefined> {
-        return (await this.rows().find({ order: { id: "ASC" }, take: 1 }))[0]
+        return (await this.rows().find({ where: { retryAtMs: LessThan(Date.now() + RETRY_MS) }, order: { id: "ASC" }, take: 1 }))[0]
     }
 
     isSuperseded({ id, kind, subject }: HoldfastChange): Promise<boolean> {

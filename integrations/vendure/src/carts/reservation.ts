@@ -47,9 +47,14 @@ export class HoldfastReservations {
         return this.db.getRepository(ctx, HoldfastCart).findOne({ where: { orderId }, lock: { mode: "pessimistic_write" } })
     }
 
-    async createAndLock(ctx: RequestContext, order: Order): Promise<HoldfastCart> {
+    /** Does nothing if the order has its row. */
+    async create(ctx: RequestContext, order: Order): Promise<void> {
         await this.db.getRepository(ctx, HoldfastCart).createQueryBuilder().insert().orIgnore()
             .values({ orderId: order.id, orderCode: order.code, channelToken: ctx.channel.token, state: "cart" }).execute()
+    }
+
+    async createAndLock(ctx: RequestContext, order: Order): Promise<HoldfastCart> {
+        await this.create(ctx, order)
         return (await this.lock(ctx, order.id))!
     }
 

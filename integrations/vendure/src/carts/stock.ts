@@ -133,6 +133,7 @@ export class HoldfastStock {
             const carts = ordersIn(HoldfastCart).getQuery()
             const drops = ordersIn(HoldfastLink).andWhere("link.due > 0").getQuery() // `due` has an index
             return query.select("CAST(COALESCE(SUM(line.quantity), 0) AS float)").from(OrderLine, "line")
+                .innerJoin("line.order", "placed", "placed.orderPlacedAt IS NOT NULL") // A refused cart has no allocation.
                 .where(`line.productVariantId = variant.id AND line.order = ANY (ARRAY(${carts} UNION ALL ${drops}))`)
         }
         return this.db.getRepository(ctx, ProductVariant).createQueryBuilder("variant")

@@ -21,9 +21,10 @@ export class HoldfastCart extends VendureEntity {
     @Column() channelToken!: string
     /**
      * A "cart" becomes "paying" when Vendure places the order, and "confirming" before the confirmation is sent. holdfast's
-     * answer makes it "sold" or "refused". A refused order is "repaying" once it has been cancelled, and then "ended".
+     * answer makes it "sold" or "refused". A "cart" whose payments do not place the order becomes "refused" too. A refused order
+     * becomes "cancelled" and is then repaid, or "fulfilled" if it is too late for that.
      */
-    @Index() @Column("varchar") state!: "cart" | "paying" | "confirming" | "sold" | "refused" | "repaying" | "ended"
+    @Index() @Column("varchar") state!: "cart" | "paying" | "confirming" | "sold" | "refused" | "cancelled" | "fulfilled"
     /**
      * The checkout was allowed, but the order has not reached ArrangingPayment. Mollie's plug-in only checks that transition before
      * it sends the buyer to pay, so such an order keeps its reservation.
@@ -35,14 +36,14 @@ export class HoldfastCart extends VendureEntity {
     /** A request whose answer was lost. It is repeated before any other, because it may have reserved the units. */
     @Column("simple-json", { nullable: true }) unanswered!: { idempotencyKey: string, body: CartRequest } | null
     @Column("text", { nullable: true }) refusal!: string | null
-    @Column("text", { nullable: true }) lastNote!: string | null
 }
 
 /** The outbox. A row says only what to look at. Vendure's transactions only insert rows, so they never wait for the worker. */
 @Entity()
 export class HoldfastChange {
     @PrimaryGeneratedColumn({ type: "bigint" }) id!: string
-    @Column("varchar") kind!: "order" | "variant" | "comparison"
+    /** A "repayment" is an order's next attempt to return its money, or its deadline for the rest of a payment. */
+    @Column("varchar") kind!: "order" | "variant" | "comparison" | "repayment"
     /** The ID of the order or variant. For a comparison, the last variant that it has covered, or "" before it begins. */
     @Index() @Column("varchar") subject!: string
     @Column("double precision", { default: 0 }) retryAtMs!: number

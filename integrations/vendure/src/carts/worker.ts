@@ -39,9 +39,17 @@ export class HoldfastCartWorker {
                 await this.outbox.remove(variants)
             })
         }
+        // Only one in each round, so that a slow payment handler cannot keep the worker from the orders.
+        const [repayment] = await this.outbox.due("repayment", 1)
+        if (repayment) {
+            await this.attempt([repayment], `repay the order with the ID ${repayment.subject}`, async () => {
+                await this.orders.repay(repayment.subject)
+                await this.outbox.remove([repayment])
+            })
+        }
         const [comparison] = await this.outbox.due("comparison", 1)
         if (comparison) await this.attempt([comparison], "compare the stock", () => this.compareNextPage(comparison))
-        return orders.length > 0 || variants.length > 0 || comparison !== undefined
+        return orders.length > 0 || variants.length > 0 || repayment !== undefined || comparison !== undefined
     }
 
     private async attempt(changes: HoldfastChange[], what: string, work: () => Promise<void>): Promise<void> {

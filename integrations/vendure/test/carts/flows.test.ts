@@ -1,14 +1,15 @@
 // Ordinary carts in a real Vendure, against a real cluster. Only the payment platform is simulated.
 import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
-import { after, afterEach, before, test } from "node:test"
+import { after, afterEach, before, beforeEach, test } from "node:test"
 import type { Options } from "../../src/options.js"
 import { logged } from "../config.js"
 import { admin, ctl, dropOptions, network, platform, sql, start, startHoldfast, stop, urls } from "../shop.js"
 import { Buyer, cancelUnit, change, includeTaxInPrices, ship } from "../steps.js"
-import { announcePayment, intents } from "../stripe.js"
+import { announcePayment } from "../stripe.js"
 import {
-    bought, createStock, draft, editVariant, expectSameStock, expectSku, Guest, lateGuest, payByHand, skuOf, stocked, withoutWorker,
+    bought, createStock, draft, editVariant, expectCleanAudit, expectSameStock, expectSku, Guest, lateGuest, payByHand, sharedDrop,
+    skuOf, stocked, withoutWorker,
 } from "./steps.js"
 
 let options: Options
@@ -18,6 +19,7 @@ before(async () => {
     await start(options)
     await includeTaxInPrices(true)
 })
+beforeEach(() => void (logged.length = 0))
 afterEach(async () => {
     Object.assign(network, { away: false, loseRequests: "", loseAnswers: "" })
     options.carts!.whenUnavailable = "refuse"
@@ -122,7 +124,12 @@ test("a draft order needs a reservation too", async () => {
 
 test("a late payment keeps its order if the units are still there", async () => {
     const mug = await stocked(1)
-    const late = await lateGuest({ [mug]: 1 })
+    const late = await Guest.with({ [mug]: 1 })
+    await ctl("sale", "put", "shop", "--payment-timeout", "1s")
+    // On a slow machine, the reservation can expire during the checkout, which is then refused.
+    await until("the checkout to succeed", async () => await late.proceed() === undefined)
+        .finally(() => ctl("sale", "put", "shop", "--payment-timeout", "1h"))
+    await until("the reservation to expire", async () => (await late.order.reservation()).status === "expired")
     await late.pay()
     assert.equal(await late.order.outcome(), "PaymentSettled Settled")
     await expectSku(mug, { sold: 1 })
@@ -158,15 +165,6 @@ test("a refused order that staff are modifying is cancelled when they have finis
     assert.equal(await late.order.outcome(), "Cancelled Refunded")
 })
 
-test("a refund that is not settled is left to the staff", async () => {
-    const mug = await stocked(1)
-    const late = await lateGuest({ [mug]: 1 })
-    await Guest.atPayment({ [mug]: 1 })
-    await late.pay("direct: true, slowRefund: true")
-    assert.equal(await late.order.outcome(), "Cancelled Settled")
-    assert.match(JSON.stringify((await late.order.read()).history), /a refund is pending/)
-})
-
 test("a buyer is repaid if the reserved unit was given away, removed, or removed without an event", async () => {
     const removals: ((variant: string) => Promise<unknown>)[] = [
         async variant => (await bought({ [await stocked(1)]: 1 })).add(variant, 1),
@@ -178,8 +176,9 @@ test("a buyer is repaid if the reserved unit was given away, removed, or removed
         const [first, second] = [await Guest.atPayment({ [mug]: 1 }), await Guest.atPayment({ [mug]: 1 })]
         await remove(mug)
         await withoutWorker(async () => {
+            // The second order gets the earlier rows in the outbox, but the first one is paid first.
             await second.goBack()
-            await second.proceed()
+            assert.equal(await second.proceed(), undefined)
             await first.pay()
             await second.pay()
         })
@@ -197,6 +196,7 @@ test("while holdfast is away, checkouts fail, and payments and the staff's work 
     await paying.pay()
     await old.fulfill(mug, 2)
     await editVariant(mug, "stockOnHand: 20")
+    await until("the worker to fail", () => logged.some(line => line.includes("Cannot synchronize")))
     network.away = false
     await expectSku(mug, { available: 19, reserved: 0, sold: 3, shipped: 2, on_hand: 20 })
     assert.equal(await waiting.proceed(), undefined)
@@ -225,7 +225,6 @@ test("lost answers reserve and sell nothing twice", async () => {
 test("an order waits for the unanswered confirmation of another, so that its count is current", async () => {
     const mug = await stocked(2)
     const [first, second] = [await Guest.atPayment({ [mug]: 1 }), await Guest.atPayment({ [mug]: 1 })]
-    logged.length = 0
     network.loseAnswers = "/pay"
     await first.pay()
     await until("the confirmation to fail", () => logged.some(line => line.includes("payOrder is unknown")))
@@ -259,7 +258,7 @@ test("a paused sale refuses checkouts, even if they may continue without holdfas
 test("a payment at Stripe without a checkout is refunded if others have reserved the units", async () => {
     const mug = await stocked(1)
     const guest = await Guest.with({ [mug]: 1 })
-    const intent = intents.get(await guest.ask("mutation { createStripePaymentIntent }"))!
+    const intent = await guest.openStripe()
     await Guest.atPayment({ [mug]: 1 })
     assert.equal(await announcePayment(urls.vendure, intent), 200)
     assert.equal(await guest.order.outcome(), "Cancelled Refunded")
@@ -277,12 +276,15 @@ test("a variant can be bought before its SKU exists, whatever its name", async (
 
 test("the comparison repairs and reports what no event has announced", async () => {
     const [imported, adjusted, announced] = [await stocked(5), await stocked(5), await stocked(5)]
-    await sql(`UPDATE stock_level SET "stockOnHand" = 8 WHERE "productVariantId" = $1`, imported)
-    await ctl("sku", "adjust", `variant-${adjusted}`, "+2")
-    logged.length = 0
-    await editVariant(announced, "stockOnHand: 6")
+    const delayAnnouncements = (untilMs: number) => sql(`UPDATE holdfast_change SET "retryAtMs" = $1 WHERE kind = 'variant'`, untilMs)
+    await withoutWorker(async () => {
+        await sql(`UPDATE stock_level SET "stockOnHand" = 8 WHERE "productVariantId" = $1`, imported)
+        await ctl("sku", "adjust", `variant-${adjusted}`, "+2")
+        await editVariant(announced, "stockOnHand: 6")
+        await delayAnnouncements(Number.MAX_SAFE_INTEGER) // so that the comparison finds this difference too
+    })
     await admin.ask(`mutation { runScheduledTask(id: "holdfast-compare") { success } }`)
-    await until("the comparison to report", () => logged.length >= 2)
+    await until("the comparison to report", () => logged.length >= 2).finally(() => delayAnnouncements(0))
     await expectSameStock()
     assert.deepEqual(logged, [[imported, "+3"], [adjusted, "-2"]].map(([id, units]) =>
         `The variant with the ID ${id} differed from its SKU, which was corrected: on hand ${units}, floor 0`))
@@ -292,13 +294,6 @@ test("a second stock location is refused", async () => {
     await assert.rejects(admin.ask(`mutation { createStockLocation(input: {name: "Lyon"}) { id } }`), /more than one stock location/)
     assert.equal((await sql("SELECT FROM stock_location")).length, 1)
 })
-
-async function sharedDrop(units: number, ...saleOptions: string[]): Promise<{ sku: string, variant: string }> {
-    const variant = await stocked(units)
-    const sku = `variant-${variant}`
-    await ctl("sale", "put", sku, "--offer", `${sku}=12000,max=3`, "--opens", "now", "--closes", "+1h", "--currency", "EUR", ...saleOptions)
-    return { sku, variant }
-}
 
 test("a drop shares a variant's stock with carts", async () => {
     const drop = await sharedDrop(3)
@@ -336,7 +331,4 @@ test("the cart of a shared drop becomes an ordinary one when its reservation has
     await expectSku(drop.variant, { available: 0, sold: 2 })
 })
 
-test("the audit is clean", async () => {
-    const checks: { ok: boolean }[] = await ctl("audit")
-    assert.ok(checks.length > 0 && checks.every(check => check.ok), JSON.stringify(checks))
-})
+test("the audit is clean", expectCleanAudit)

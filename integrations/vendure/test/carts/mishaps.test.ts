@@ -3,17 +3,19 @@ import { until } from "@holdfast/fixture"
 import * as vendure from "@vendure/core"
 import assert from "node:assert/strict"
 import { createHash } from "node:crypto"
-import { after, afterEach, before, test } from "node:test"
+import { after, afterEach, before, beforeEach, test } from "node:test"
 import { HoldfastWatchdog } from "../../src/carts/watchdog.js"
 import { logged, outage, platform } from "../config.js"
-import { admin, ctl, type Json, service, sql, start, startHoldfast, stop, urls } from "../shop.js"
+import { admin, type Json, service, sql, start, startHoldfast, stop, urls } from "../shop.js"
 import { change } from "../steps.js"
-import { announcePayment, intents } from "../stripe.js"
+import { announcePayment } from "../stripe.js"
 import {
-    bought, createStock, editVariant, expectSameStock, expectSku, Guest, lateGuest, MANUAL, settled, skuOf, stocked, withoutWorker,
+    bought, createStock, editVariant, expectCleanAudit, expectSameStock, expectSku, Guest, lateGuest, MANUAL, settled, skuOf, stocked,
+    withoutWorker,
 } from "./steps.js"
 
 before(async () => start(await startHoldfast("carts")))
+beforeEach(() => void (logged.length = 0))
 afterEach(async () => {
     outage.refunds = false
     await expectSameStock()
@@ -39,14 +41,10 @@ async function checkTransition(guest: Guest): Promise<void> {
     await service(vendure.OrderStateMachine).transition(ctx, order!, "ArrangingPayment")
 }
 
-async function openStripe(guest: Guest) {
-    return intents.get(await guest.ask("mutation { createStripePaymentIntent }"))!
-}
-
 test("a checkout that only checks the transition keeps its reservation until it is paid or cancelled", async () => {
     const mug = await stocked(2)
     const [payer, leaver, third] = [await Guest.with({ [mug]: 1 }), await Guest.with({ [mug]: 1 }), await Guest.with({ [mug]: 1 })]
-    const intent = await openStripe(payer)
+    const intent = await payer.openStripe()
     await checkTransition(payer)
     await checkTransition(leaver)
     await sql("INSERT INTO holdfast_change (kind, subject) VALUES ('order', $1)", payer.order.id)
@@ -62,7 +60,7 @@ test("a checkout that only checks the transition keeps its reservation until it 
 test("a payment at Stripe without a checkout is refunded if others have bought the units", async () => {
     const mug = await stocked(1)
     const [guest, other] = [await Guest.with({ [mug]: 1 }), await Guest.with({ [mug]: 1 })]
-    const intent = await openStripe(guest)
+    const intent = await guest.openStripe()
     await bought({ [mug]: 1 })
     assert.match(await other.proceed() ?? "", /insufficient stock/)
     await announcePayment(urls.vendure, intent)
@@ -83,7 +81,7 @@ test("a refund that throws is retried, and the cancellation is announced once", 
     await until("the refund to fail", () => logged.some(line => line.includes("The payment platform is unavailable")))
     assert.equal((await late.order.read()).state, "Cancelled")
     outage.refunds = false
-    assert.equal(await late.order.outcome(), "Cancelled Refunded")
+    await until("the retry to succeed", async () => await late.order.outcome() === "Cancelled Refunded")
     assert.deepEqual(states, ["PaymentSettled", "Cancelled"])
     assert.deepEqual(platform.get((await late.order.read()).code)!.map(action => action.split(" ")[0]), ["charge", "refund"])
 })
@@ -171,11 +169,9 @@ test("a worker does nothing while another has the lock, and a stalled outbox is 
     await expectSku(mug, { available: 5 })
     await withoutWorker(async () => {
         await sql("DELETE FROM holdfast_change") // in case a comparison has just become due
-        assert.equal(await reportsStall(), false)
+        await sql(`INSERT INTO holdfast_change (kind, subject, "retryAtMs") VALUES ('repayment', '0', $1)`, Date.now() + 3600_000)
+        assert.equal(await reportsStall(), false, "a repayment that is not due is no stall")
     })
 })
 
-test("the audit is clean", async () => {
-    const checks: { ok: boolean }[] = await ctl("audit")
-    assert.ok(checks.length > 0 && checks.every(check => check.ok), JSON.stringify(checks))
-})
+test("the audit is clean", expectCleanAudit)

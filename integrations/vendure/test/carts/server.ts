@@ -7,13 +7,15 @@ import { configure, type Settings, startVendure } from "../config.js"
 
 const settings: Settings = JSON.parse(process.argv[3]!)
 
-/** Does what `vendure migrate` does, and returns the migration's source. */
+/** Does what `vendure migrate` does, and returns the migration's source, which is empty if nothing has changed. */
 async function migrate(): Promise<string> {
-    const config = configure(settings)
+    const config = await configure(settings)
     // The migration imports TypeORM, so it must be inside the package.
     const outputDir = mkdtempSync(fileURLToPath(new URL("migration-", import.meta.url)))
     try {
-        const source = readFileSync((await generateMigration(config, { name: "holdfast", outputDir }))!, "utf8")
+        const file = await generateMigration(config, { name: "holdfast", outputDir })
+        if (!file) return ""
+        const source = readFileSync(file, "utf8")
         const migration = `${outputDir}/holdfast.cjs`
         writeFileSync(migration, ts.transpile(source, { module: ts.ModuleKind.CommonJS, target: ts.ScriptTarget.ES2022 }))
         await runMigrations({ ...config, dbConnectionOptions: { ...config.dbConnectionOptions, migrations: [migration] } })
@@ -25,7 +27,7 @@ async function migrate(): Promise<string> {
 
 const roles: Record<string, () => Promise<unknown>> = {
     server: async () => (await startVendure(settings)).getUrl(),
-    worker: async () => void await bootstrapWorker(configure(settings)),
+    worker: async () => void await bootstrapWorker(await configure(settings)),
     migrate,
 }
 

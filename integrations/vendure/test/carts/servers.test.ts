@@ -3,10 +3,10 @@
 import { Holdfast } from "@holdfast/client"
 import assert from "node:assert/strict"
 import { after, before, test } from "node:test"
-import { cluster, ctl, type Json, network, sql, startHoldfast, stop } from "../shop.js"
+import { cluster, type Json, network, sql, startHoldfast, stop } from "../shop.js"
 import { Installation } from "./processes.js"
 import { type Race, race, UNITS } from "./race.js"
-import { editVariant, expectSameStock, expectSku, type Purchase, skuOf } from "./steps.js"
+import { editVariant, expectCleanAudit, expectSameStock, expectSku, type Purchase, skuOf } from "./steps.js"
 import { Story } from "./story.js"
 
 const FIRST_SEED = Number(process.env.VENDURE_SEED ?? 1)
@@ -45,7 +45,7 @@ for (const [name, terms] of Object.entries(races)) {
 /** A sold order's reservation has its fulfillments, and its units unless staff added some that holdfast could not give. */
 async function expectSameOrder(order: Purchase): Promise<void> {
     const [cart] = await sql(`SELECT state, "reservationId" FROM holdfast_cart WHERE "orderId" = $1`, order.id)
-    if (cart.state === "ended") return assert.match(await order.outcome(), /^Cancelled( Refunded)+$/)
+    if (cart.state === "cancelled") return assert.match(await order.outcome(), /^Cancelled( Refunded)+$/)
     assert.equal(cart.state, "sold")
     const lines = await sql(`SELECT 'variant-' || "productVariantId" AS sku, quantity,
             (SELECT coalesce(sum(r.quantity), 0)::int FROM order_line_reference r JOIN fulfillment f ON f.id = r."fulfillmentId"
@@ -92,6 +92,5 @@ test("after random stories with restarts of both sides, holdfast's figures agree
         }
     }
     assert.deepEqual([...undone], [])
-    const checks: { ok: boolean }[] = await ctl("audit")
-    assert.ok(checks.every(check => check.ok), JSON.stringify(checks))
+    await expectCleanAudit()
 })

@@ -4,7 +4,8 @@ import { until } from "@holdfast/fixture"
 import assert from "node:assert/strict"
 import { randomUUID } from "node:crypto"
 import { admin, Browser, ctl, holdfast, type Json, sql } from "../shop.js"
-import { change } from "../steps.js"
+import { change, type Drop } from "../steps.js"
+import { type Intent, intents } from "../stripe.js"
 
 export const MANUAL = `handler: {code: "manual-fulfillment", arguments: [{name: "method", value: "post"}]}`
 
@@ -26,10 +27,16 @@ export function skuOf(variant: string): Promise<Schemas["Sku"]> {
     return holdfast.call("getSku", { path: { sku: `variant-${variant}` }, query: { consistency: "strong" } })
 }
 
-/** Waits until the worker has nothing left to do. */
+/** Waits until the worker has nothing left to do, apart from a cart's later repayments and a drop's pauses of over a minute. */
 export async function settled(): Promise<void> {
-    await until("the outbox to be empty", async () =>
-        (await sql("SELECT FROM holdfast_change UNION ALL SELECT FROM holdfast_link WHERE due > 0 LIMIT 1")).length === 0)
+    await until("the outbox to be empty", async () => (await sql(`
+        SELECT FROM holdfast_change WHERE kind <> 'repayment' OR "retryAtMs" < $1
+        UNION ALL SELECT FROM holdfast_link WHERE due > 0 AND "retryAtMs" <= $1 + 60000 LIMIT 1`, Date.now())).length === 0)
+}
+
+export async function expectCleanAudit(): Promise<void> {
+    const checks: { ok: boolean }[] = await ctl("audit")
+    assert.ok(checks.length > 0 && checks.every(check => check.ok), JSON.stringify(checks))
 }
 
 export async function expectSku(variant: string, expected: Partial<Schemas["Sku"]>): Promise<void> {
@@ -61,7 +68,7 @@ export class Purchase {
 
     read(): Promise<Json> {
         return admin.ask(`{ order(id: "${this.id}") { code state totalWithTax lines { id quantity productVariant { id } }
-            fulfillments { id state } payments { id state amount refunds { total state } } history { items { data } } } }`)
+            fulfillments { id state } payments { id state amount refunds { id total state } } history { items { data } } } }`)
     }
 
     /** Its state after the worker has decided, and those of its payments and refunds. */
@@ -149,6 +156,10 @@ export class Guest extends Browser {
         return change(this, `transitionOrderToState(state: "AddingItems")`)
     }
 
+    async openStripe(): Promise<Intent> {
+        return intents.get(await this.ask("mutation { createStripePaymentIntent }")) ?? assert.fail("there is no PaymentIntent")
+    }
+
     pay(metadata = "direct: true"): Promise<void> {
         return change(this, `addPaymentToOrder(input: {method: "card", metadata: {${metadata}}})`)
     }
@@ -185,12 +196,18 @@ export async function bought(cart: Cart): Promise<Purchase> {
     return guest.order
 }
 
-/** A guest who is about to pay, and whose reservation has expired. */
+/** A guest who is about to pay, and whose reservation has ended. Cancelling it has the effect of its deadline, without a race. */
 export async function lateGuest(cart: Cart): Promise<Guest> {
-    await ctl("sale", "put", "shop", "--payment-timeout", "1s")
-    const guest = await Guest.atPayment(cart).finally(() => ctl("sale", "put", "shop", "--payment-timeout", "1h"))
-    await until("the reservation to expire", async () => (await guest.order.reservation()).status === "expired")
+    const guest = await Guest.atPayment(cart)
+    await ctl("order", "cancel", (await guest.order.reservation()).order_id)
     return guest
+}
+
+export async function sharedDrop(units: number): Promise<Drop> {
+    const variant = await stocked(units)
+    const sku = `variant-${variant}`
+    await ctl("sale", "put", sku, "--offer", `${sku}=12000,max=3`, "--opens", "now", "--closes", "+1h", "--currency", "EUR")
+    return { sku, variant }
 }
 
 /** Takes the workers' lock, which first waits for the current run. */

@@ -5,8 +5,8 @@ import assert from "node:assert/strict"
 import { after, before, test } from "node:test"
 import { HoldfastStock } from "../../src/carts/stock.js"
 import { logged } from "../config.js"
-import { admin, ctl, network, service, sql, start, startHoldfast, stop, written } from "../shop.js"
-import { createStock, editVariant, expectSku, Guest, settled, withoutWorker } from "./steps.js"
+import { admin, service, sql, start, startHoldfast, stop, written } from "../shop.js"
+import { createStock, editVariant, expectSku, Guest, lateGuest, settled, withoutWorker } from "./steps.js"
 
 let mug: string
 
@@ -18,14 +18,10 @@ before(async () => {
 after(stop)
 
 test("a late payer is repaid, and the buyer who has the reservation gets the unit", async () => {
-    const late = await Guest.atPayment({ [mug]: 1 })
-    await ctl("order", "cancel", (await late.order.reservation()).order_id)
+    const late = await lateGuest({ [mug]: 1 })
     const punctual = await Guest.atPayment({ [mug]: 1 })
     assert.equal(await (await Guest.with({ [mug]: 1 })).proceed(), `HOLDFAST_SOLD_OUT variant=${mug} left=0`)
-    network.away = true
-    await late.pay()
-    await punctual.pay()
-    network.away = false
+    await withoutWorker(() => late.pay().then(() => punctual.pay()))
     assert.deepEqual([await late.order.outcome(), await punctual.order.outcome()], ["Cancelled Refunded", "PaymentSettled Settled"])
     await punctual.order.fulfill(mug, 1)
     await expectSku(mug, { available: 0, on_hand: 0, shipped: 1 })
