@@ -3,7 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdbool.h>
-#include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/check.h"
@@ -59,6 +59,13 @@ int64_t clock_wall_ns(void)
     return (int64_t)read_ns(CLOCK_REALTIME);
 }
 
+static void put_two_digits(char *to, int value)
+{
+    to[0] = (char)('0' + value / 10);
+    to[1] = (char)('0' + value % 10);
+}
+
+/* snprintf would take several times as long, and a list has a time in each item. */
 void clock_format_rfc3339(int64_t wall_ms, char out[static CLOCK_RFC3339_SIZE])
 {
     if (wall_ms < 0) {
@@ -70,11 +77,17 @@ void clock_format_rfc3339(int64_t wall_ms, char out[static CLOCK_RFC3339_SIZE])
     time_t seconds = (time_t)(wall_ms / 1000);
     struct tm t;
     CHECK(gmtime_r(&seconds, &t) != NULL);
-    char text[80]; /* room for what the compiler believes the fields could hold */
-    snprintf(text, sizeof text, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", t.tm_year + 1900,
-             t.tm_mon + 1, t.tm_mday, t.tm_hour, t.tm_min, t.tm_sec, (int)(wall_ms % 1000));
-    memcpy(out, text, CLOCK_RFC3339_SIZE - 1);
-    out[CLOCK_RFC3339_SIZE - 1] = '\0';
+    int year = t.tm_year + 1900, ms = (int)(wall_ms % 1000);
+    memcpy(out, "YYYY-MM-DDThh:mm:ss.fffZ", CLOCK_RFC3339_SIZE);
+    put_two_digits(out, year / 100);
+    put_two_digits(out + 2, year % 100);
+    put_two_digits(out + 5, t.tm_mon + 1);
+    put_two_digits(out + 8, t.tm_mday);
+    put_two_digits(out + 11, t.tm_hour);
+    put_two_digits(out + 14, t.tm_min);
+    put_two_digits(out + 17, t.tm_sec);
+    put_two_digits(out + 20, ms / 10);
+    out[22] = (char)('0' + ms % 10);
 }
 
 static bool literal(struct str s, uint32_t *at, char c)

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -174,6 +175,23 @@ static void test_rfc3339(void **state)
     assert_string_equal(out, "2026-11-22T15:04:05.678Z");
     clock_format_rfc3339(INT64_MAX, out);
     assert_string_equal(out, "9999-12-31T23:59:59.999Z");
+}
+
+/* A sample of times up to the year 9999. */
+static void test_rfc3339_agrees_with_libc(void **state)
+{
+    (void)state;
+    struct prng p = prng_init(1);
+    for (int64_t day = 0; day <= 2932896; day += 97) {
+        int64_t ms = day * 86400000 + (int64_t)prng_below(&p, 86400000);
+        time_t seconds = (time_t)(ms / 1000);
+        struct tm t;
+        char out[CLOCK_RFC3339_SIZE], expected[64];
+        size_t size = strftime(expected, sizeof expected, "%FT%T", gmtime_r(&seconds, &t));
+        snprintf(expected + size, sizeof expected - size, ".%03dZ", (int)(ms % 1000));
+        clock_format_rfc3339(ms, out);
+        assert_string_equal(out, expected);
+    }
 }
 
 static void test_crc32c(void **state)
@@ -346,11 +364,17 @@ static void test_log_repeated(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_utf8),       cmocka_unit_test(test_names),
-        cmocka_unit_test(test_identifier), cmocka_unit_test(test_rfc3339),
-        cmocka_unit_test(test_crc32c),     cmocka_unit_test(test_histogram),
-        cmocka_unit_test(test_bytes),      cmocka_unit_test(test_text_and_metrics),
-        cmocka_unit_test(test_journal),    cmocka_unit_test(test_log_repeated),
+        cmocka_unit_test(test_utf8),
+        cmocka_unit_test(test_names),
+        cmocka_unit_test(test_identifier),
+        cmocka_unit_test(test_rfc3339),
+        cmocka_unit_test(test_rfc3339_agrees_with_libc),
+        cmocka_unit_test(test_crc32c),
+        cmocka_unit_test(test_histogram),
+        cmocka_unit_test(test_bytes),
+        cmocka_unit_test(test_text_and_metrics),
+        cmocka_unit_test(test_journal),
+        cmocka_unit_test(test_log_repeated),
     };
     return cmocka_run_group_tests_name("base", tests, NULL, NULL);
 }
