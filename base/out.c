@@ -18,19 +18,10 @@ void out_enlarge(struct out *o, size_t size)
     o->capacity = capacity;
 }
 
-/* The digits go straight to their places: to copy bytes that were just written one by one, a processor waits. */
 void out_u64(struct out *o, uint64_t value)
 {
-    size_t count = 1;
-    for (uint64_t limit = 10; count < 20 && value >= limit; limit *= 10) {
-        count++;
-    }
-    char *to = out_reserve(o, count);
-    out_grow(o, count);
-    do {
-        to[--count] = (char)('0' + value % 10);
-        value /= 10;
-    } while (count > 0);
+    char *start = out_reserve(o, out_count_digits(value));
+    out_grow(o, (size_t)(out_write_u64(start, value) - start));
 }
 
 void out_i64(struct out *o, int64_t value)

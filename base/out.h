@@ -76,6 +76,38 @@ static inline void out_char(struct out *o, char c)
     o->size++;
 }
 
+#define OUT_NUMBER_SIZE_MAX 20 /* of 64 bits in decimal, with or without a sign */
+
+static inline size_t out_count_digits(uint64_t value)
+{
+    size_t count = 1;
+    for (uint64_t limit = 10; count < OUT_NUMBER_SIZE_MAX && value >= limit; limit *= 10) {
+        count++;
+    }
+    return count;
+}
+
+/* Writes a number into reserved memory, and returns its end. The digits go straight to their places: to copy bytes that were
+ * just written one by one, a processor waits. */
+static inline char *out_write_u64(char *to, uint64_t value)
+{
+    char *end = to + out_count_digits(value);
+    for (char *at = end; value >= 10; value /= 10) {
+        *--at = (char)('0' + value % 10);
+    }
+    *to = (char)('0' + value);
+    return end;
+}
+
+static inline char *out_write_i64(char *to, int64_t value)
+{
+    if (value < 0) {
+        *to = '-';
+        return out_write_u64(to + 1, 0 - (uint64_t)value);
+    }
+    return out_write_u64(to, (uint64_t)value);
+}
+
 /* Decimal. */
 void out_u64(struct out *o, uint64_t value);
 void out_i64(struct out *o, int64_t value);

@@ -143,7 +143,7 @@ void json_bool(struct json_writer *w, bool value)
 }
 
 /* Orders of one sale are created within few distinct seconds, so the calendar part of the last ones
- * is kept: one division instead of a calendar computation and a printf. */
+ * is kept: one division instead of a calendar computation. */
 void json_time(struct json_writer *w, int64_t wall_ms)
 {
     static struct {
@@ -200,10 +200,37 @@ void json_put_currency(struct json_writer *w, const char *currency)
     put_decimals(w, currency);
 }
 
+/* Writes the field's key to where RECORD_KEY_ROOM bytes are free, and returns its end. A copy of a fixed size needs no call. */
+static inline char *write_key(const struct json_writer *w, char *to, const struct record_field *f)
+{
+    *to = ',';
+    to += w->comma;
+    memcpy(to, f->key, sizeof f->key);
+    return to + f->key_size;
+}
+
+/* Most fields are plain numbers, so these are written without record_read. */
+static inline void put_number(struct json_writer *w, const struct record_field *f,
+                              const void *message)
+{
+    int64_t number = (int64_t)load_u64((const char *)message + f->message_at);
+    if ((number == 0 && (f->how & SHOW_FILLED) != 0) ||
+        (f->is_known != NULL && !f->is_known(message))) {
+        return;
+    }
+    struct out *out = w->out;
+    char *start = out_reserve(out, RECORD_KEY_ROOM + OUT_NUMBER_SIZE_MAX);
+    char *end = out_write_i64(write_key(w, start, f), number);
+    out_grow(out, (size_t)(end - start));
+    w->comma = true;
+}
+
 static void put_value(struct json_writer *w, const struct record_field *f,
                       const struct record_value *v, unsigned hidden)
 {
-    json_key(w, str_from(f->json));
+    char *start = out_reserve(w->out, RECORD_KEY_ROOM);
+    out_grow(w->out, (size_t)(write_key(w, start, f) - start));
+    w->comma = false;
     switch (v->kind) {
     case VALUE_NUMBER:
         json_int(w, v->number);
@@ -237,8 +264,13 @@ void json_put_fields(struct json_writer *w, const struct record *r, const void *
                      unsigned hidden)
 {
     struct record_value v;
-    for (const struct record_field *f = r->fields; f < r->fields + r->count; f++) {
+    const struct record_field *end = r->fields + r->count;
+    for (const struct record_field *f = r->fields; f < end; f++) {
         if (f->json == NULL || (f->how & hidden & (SHOW_FIGURE | SHOW_INTERNAL)) != 0) {
+            continue;
+        }
+        if (f->is_plain_number) {
+            put_number(w, f, message);
             continue;
         }
         record_read(f, message, &v);

@@ -59,10 +59,14 @@ void *record_message(const struct record *r, const void *view, struct arena *a)
 {
     char *message = arena_alloc(a, r->message->sizeof_message);
     r->message->message_init((ProtobufCMessage *)(void *)message);
-    for (size_t i = 0; i < r->count; i++) {
-        const struct record_field *f = &r->fields[i];
+    const struct record_field *end = r->fields + r->count;
+    for (const struct record_field *f = r->fields; f < end; f++) {
         const char *from = (const char *)view + f->view_at;
         char *text;
+        if (RECORD_IS_WIDE(f->view_type) && RECORD_IS_WIDE(f->message_type)) { /* most fields */
+            memcpy(message + f->message_at, from, sizeof(uint64_t));
+            continue;
+        }
         if (f->derive != NULL) {
             continue;
         }

@@ -53,8 +53,14 @@ enum record_how {
 
 struct record;
 
+#define RECORD_KEY_SIZE 32
+#define RECORD_KEY_ROOM (RECORD_KEY_SIZE + 1) /* with a comma */
+
 struct record_field {
-    const char *json; /* its name in answers, and in PostgreSQL; NULL: it is not shown */
+    const char *json;          /* its name in answers, and in PostgreSQL; NULL: it is not shown */
+    char key[RECORD_KEY_SIZE]; /* that name in quotes, and a colon */
+    uint8_t key_size;
+    bool is_plain_number; /* it has 64 bits in the message, and is shown as it is */
     uint8_t how;
     uint8_t view_type, message_type;
     uint8_t count_size;
@@ -69,19 +75,30 @@ struct record_field {
     bool (*is_known)(const void *message);
 };
 
+/* json_name must be a single string literal, or NULL. */
+#define RECORD_NAME(json_name)                                                                     \
+    .json = (json_name), .key = #json_name ":", .key_size = sizeof #json_name
+#define RECORD_IS_WIDE(type) ((type) == RECORD_U64 || (type) == RECORD_I64)
+
 /* The members of a row: FIELD(struct order_view, Holdfast__Order, "amount", amount, SHOW_PLAIN). */
 #define RECORD_FIELD(View, Message, json_name, member, shown)                                      \
     RECORD_FIELD_AS(View, Message, json_name, member, member, shown)
 #define RECORD_FIELD_AS(View, Message, json_name, view_member, message_member, shown)              \
-    .json = (json_name), .how = (shown), .view_type = RECORD_TYPE_OF(View, view_member),           \
-    .message_type = RECORD_TYPE_OF(Message, message_member),                                       \
-    .view_at = offsetof(View, view_member), .message_at = offsetof(Message, message_member)
+    RECORD_NAME(json_name),                                                                        \
+        .how = (shown),                                                                            \
+        .is_plain_number = RECORD_IS_WIDE(RECORD_TYPE_OF(Message, message_member)) &&              \
+                           ((shown) & (SHOW_KINDS | SHOW_IF_TRUE)) == SHOW_PLAIN,                  \
+        .view_type = RECORD_TYPE_OF(View, view_member),                                            \
+        .message_type = RECORD_TYPE_OF(Message, message_member),                                   \
+        .view_at = offsetof(View, view_member), .message_at = offsetof(Message, message_member)
 #define RECORD_FIELD_LIST(View, Message, json_name, view_items, view_count, items, element)        \
-    .json = (json_name), .view_type = RECORD_LIST, .message_type = RECORD_LIST,                    \
-    .view_at = offsetof(View, view_items), .count_at = offsetof(View, view_count),                 \
-    .count_size = sizeof(((View *)0)->view_count),                                                 \
-    .element_size = sizeof(((View *)0)->view_items[0]), .message_at = offsetof(Message, items),    \
-    .message_count_at = offsetof(Message, n_##items), .of = &(element)
+    RECORD_NAME(json_name),                                                                        \
+        .view_type = RECORD_LIST, .message_type = RECORD_LIST,                                     \
+        .view_at = offsetof(View, view_items), .count_at = offsetof(View, view_count),             \
+        .count_size = sizeof(((View *)0)->view_count),                                             \
+        .element_size = sizeof(((View *)0)->view_items[0]),                                        \
+        .message_at = offsetof(Message, items), .message_count_at = offsetof(Message, n_##items),  \
+        .of = &(element)
 
 struct record {
     const ProtobufCMessageDescriptor *message;

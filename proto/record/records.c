@@ -225,7 +225,7 @@ static const struct record_field order[] = {
     {ORDER("changed_at", changed_ms, SHOW_TIME)},
     {ORDER("created_index", created_index, SHOW_PLAIN)},
     {ORDER("changed_index", changed_index, SHOW_PLAIN)},
-    {.json = "goods_amount", .message_type = RECORD_I64, .derive = goods_amount},
+    {RECORD_NAME("goods_amount"), .message_type = RECORD_I64, .derive = goods_amount},
     ORDER_FIELDS(OPTIONAL)};
 ROWS(record_order, holdfast__order__descriptor, order);
 
