@@ -29,6 +29,9 @@ enum hold_reason engine_hold(const struct engine *e);
 bool engine_knows_withheld(const struct engine *e);
 bool engine_awaits_withheld(const struct engine *e);
 
+/* Begins to load SKUs into the CPU's cache, so that engine_get_sku need not wait for each in turn. */
+void engine_prefetch_skus(const struct engine *e, const struct str *ids, size_t count);
+
 /* Each returns false when there is no such thing. */
 bool engine_get_sku(const struct engine *e, struct str id, struct sku_view *out);
 bool engine_get_sale(const struct engine *e, struct str id, struct sale_view *out);

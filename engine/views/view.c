@@ -292,6 +292,39 @@ static bool lease_alive(const struct engine *e, uint32_t slot)
     return l->token != 0 && l->expires_ms > e->root->time_ms;
 }
 
+/* More would begin to displace each other from the cache. */
+#define PREFETCH_SKUS_MAX 128
+
+void engine_prefetch_skus(const struct engine *e, const struct str *ids, size_t count)
+{
+    uint64_t hashes[PREFETCH_SKUS_MAX];
+    uint32_t slots[PREFETCH_SKUS_MAX];
+    count = count < PREFETCH_SKUS_MAX ? count : PREFETCH_SKUS_MAX;
+    if (!engine_initialized(e)) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        hashes[i] = hash_str(&e->secret, ids[i]);
+    }
+    /* Each round is a short loop of its own, so that its cache misses overlap. */
+    for (size_t i = 0; i < count; i++) {
+        map_prefetch(&e->skus, hashes[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct map_walk walk = map_find(&e->skus, hashes[i]);
+        slots[i] = map_next(&walk);
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct sku *s = sku_at(e, slots[i]);
+        prefetch_to_read(s);
+        prefetch_to_read(s->id + sizeof(uint64_t));
+        prefetch_to_read(s->title + sizeof(uint64_t));
+        prefetch_to_read(sku_more_at(e, slots[i]));
+        prefetch_to_read(sku_shelf_at(e, slots[i]));
+        prefetch_to_read(&sku_shelf_at(e, slots[i])->moved_ms);
+    }
+}
+
 bool engine_get_sku(const struct engine *e, struct str id, struct sku_view *out)
 {
     uint32_t slot = engine_initialized(e) ? sku_find(e, id, hash_str(&e->secret, id)) : 0;

@@ -490,11 +490,16 @@ static void answer_skus(struct answer *a)
         refuse(a, HOLDFAST__STATUS__STATUS_MALFORMED, "ids: at most 100");
         return;
     }
+    struct str ids[LOOKUP_SKUS_MAX];
+    for (size_t i = 0; i < get->n_ids; i++) {
+        ids[i] = str_from(get->ids[i]);
+    }
+    engine_prefetch_skus(a->engine, ids, get->n_ids);
     void **items = arena_alloc(a->arena, LOOKUP_SKUS_MAX * sizeof items[0]);
     size_t count = 0;
     for (size_t i = 0; i < get->n_ids; i++) {
         struct sku_view sku;
-        if (engine_get_sku(a->engine, str_from(get->ids[i]), &sku)) {
+        if (engine_get_sku(a->engine, ids[i], &sku)) {
             items[count++] = record_message(&record_sku, &sku, a->arena);
         }
     }
