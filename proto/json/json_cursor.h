@@ -4,6 +4,8 @@
 
 #include <stdbool.h>
 
+#include "proto/json/json_plain.h"
+
 struct cursor {
     const char *at, *end;
 };
@@ -29,6 +31,33 @@ static inline bool take(struct cursor *c, char wanted)
     }
     c->at++;
     return true;
+}
+
+/* A string without escapes. Whether it is UTF-8 is the caller's to check. */
+static inline bool take_string(struct cursor *c, struct str *out)
+{
+    if (!take(c, '"')) {
+        return false;
+    }
+    const char *at = c->at;
+    for (;; at++) {
+        at += json_plain_size(at, (size_t)(c->end - at));
+        if (at == c->end || (unsigned char)*at < 0x80) {
+            break;
+        }
+    }
+    if (at == c->end || *at != '"') {
+        return false;
+    }
+    *out = (struct str){c->at, (uint32_t)(at - c->at)};
+    c->at = at + 1;
+    return true;
+}
+
+static inline bool is_at_end(struct cursor *c)
+{
+    skip_space(c);
+    return c->at == c->end;
 }
 
 #endif

@@ -5,12 +5,13 @@
  * Input: which resource, how the body is cut into chunks, then the body.
  * Asserted: one answer, the same whether the body comes with a length or in chunks; a body that is
  * no JSON object (jansson says; of a payment's event: also with what nobody reads replaced) is 400; an order that the quick reader takes, the
- * other one takes with the same values; the state keeps its invariants (http_world.c). */
+ * other one takes with the same values, and likewise a stock lookup; the state keeps its invariants (http_world.c). */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/out.h"
+#include "gateway/api/request/json_lookup.h"
 #include "gateway/api/request/json_mend.h"
 #include "gateway/api/request/json_order.h"
 #include "tests/fuzz/fuzz.h"
@@ -119,6 +120,24 @@ static void compare_batch_readers(struct str body)
     out_close(&batch);
 }
 
+static void compare_lookup_readers(struct str body)
+{
+    struct lookup quick, slow;
+    if (!json_lookup_read_plain(body, &quick)) {
+        return;
+    }
+    struct json_fault fault = {0};
+    json_t *root = json_loadb(body.ptr, body.len, JSON_REJECT_DUPLICATES, NULL);
+    struct json_fields f = {.object = root, .fault = &fault};
+    json_lookup_read(&f, &slow);
+    json_read_end(&f);
+    CHECK(!fault.set && quick.count == slow.count);
+    for (size_t i = 0; i < quick.count; i++) {
+        CHECK(str_equal(quick.ids[i], slow.ids[i]));
+    }
+    json_decref(root);
+}
+
 static void compare_readers(struct str body)
 {
     struct command_order quick, slow;
@@ -137,6 +156,7 @@ static void compare_readers(struct str body)
     }
     json_decref(root);
     compare_batch_readers(body);
+    compare_lookup_readers(body);
     free(exact);
 }
 

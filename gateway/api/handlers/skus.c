@@ -1,12 +1,12 @@
 /* SKUs: what is counted, and how many of it there are. */
 #include "gateway/api/handlers/handlers.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "gateway/api/request/body.h"
 #include "gateway/api/request/json_lists.h"
+#include "gateway/api/request/json_lookup.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
@@ -26,22 +26,36 @@ void skus_get(struct exchange *x)
     upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SKU, 0, got);
 }
 
-/* The node returns the SKUs that exist, in the order of the request. */
+/* Returns false after responding with a problem. */
+static bool read_lookup(struct exchange *x, struct lookup *out)
+{
+    if (json_lookup_read_plain(x->http.request.body, out)) {
+        return true;
+    }
+    struct json_fields f = body_read(x);
+    json_lookup_read(&f, out);
+    return body_is_good(x, &f);
+}
+
+/* The node returns the SKUs that exist, in the order of the request. Reading the body again is cheaper than keeping its IDs. */
 static void looked_up(struct exchange *x, const Holdfast__Response *r)
 {
     static const struct reply unknown = {.result = RESULT_NOT_FOUND, .detail = SUBJECT_SKU};
-    const json_t *ids = json_object_get(x->document, "skus");
+    struct lookup lookup;
+    if (!read_lookup(x, &lookup)) {
+        return;
+    }
     size_t found = 0;
     struct json_writer w = body_begin(x);
     json_key(&w, STR_LITERAL("items"));
     json_array_begin(&w);
-    for (size_t i = 0; i < json_array_size(ids); i++) {
-        const char *id = json_string_value(json_array_get(ids, i));
-        if (found < r->skus->n_items && strcmp(r->skus->items[found]->id, id) == 0) {
+    for (size_t i = 0; i < lookup.count; i++) {
+        struct str id = lookup.ids[i];
+        if (found < r->skus->n_items && str_equal(str_from(r->skus->items[found]->id), id)) {
             json_record(&w, &record_sku, r->skus->items[found++], 0);
         } else {
             json_object_begin(&w);
-            json_put(&w, "id", text, str_from(id));
+            json_put(&w, "id", text, id);
             json_key(&w, STR_LITERAL("problem"));
             problem_write_reply(x, &w, &unknown);
             json_object_end(&w);
@@ -53,23 +67,20 @@ static void looked_up(struct exchange *x, const Holdfast__Response *r)
 
 void skus_look_up(struct exchange *x)
 {
+    struct lookup lookup;
+    if (!read_lookup(x, &lookup)) {
+        return;
+    }
+    char texts[LOOKUP_SKUS_MAX][ID_SIZE_MAX + 1];
     char *ids[LOOKUP_SKUS_MAX];
-    struct json_fields f = body_read(x);
-    const json_t *skus = json_read_objects(&f, "skus", 1, LOOKUP_SKUS_MAX);
+    for (size_t i = 0; i < lookup.count; i++) {
+        str_copy(texts[i], sizeof texts[i], lookup.ids[i]);
+        ids[i] = texts[i];
+    }
     Holdfast__GetSkus get = HOLDFAST__GET_SKUS__INIT;
     get.ids = ids;
-    get.n_ids = json_array_size(skus);
-    for (size_t i = 0; i < get.n_ids; i++) {
-        ids[i] = (char *)(uintptr_t)json_string_value(json_array_get(skus, i));
-        if (ids[i] == NULL || !str_is_name(str_from(ids[i]), ID_SIZE_MAX)) {
-            char position[24];
-            snprintf(position, sizeof position, "%zu", i);
-            json_fault_set(f.fault, "/skus", position, ID_RULE);
-        }
-    }
-    if (body_is_good(x, &f)) {
-        upstream_read(x, HOLDFAST__REQUEST__BODY_GET_SKUS, &get, 0, looked_up);
-    }
+    get.n_ids = lookup.count;
+    upstream_read(x, HOLDFAST__REQUEST__BODY_GET_SKUS, &get, 0, looked_up);
 }
 
 /* A node of an earlier release cannot even decode a field that came later. */

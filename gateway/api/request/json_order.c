@@ -12,30 +12,8 @@
 #include "base/check.h"
 #include "gateway/api/request/json_lists.h"
 #include "proto/json/json_cursor.h"
-#include "proto/json/json_plain.h"
 
 #define PLAIN_AMOUNT_MAX 1000000000000 /* few orders cost more: jansson reads those */
-
-/* A string without escapes. Whether it is UTF-8 is the caller's to check. */
-static bool take_string(struct cursor *c, struct str *out)
-{
-    if (!take(c, '"')) {
-        return false;
-    }
-    const char *at = c->at;
-    for (;; at++) {
-        at += json_plain_size(at, (size_t)(c->end - at));
-        if (at == c->end || (unsigned char)*at < 0x80) {
-            break;
-        }
-    }
-    if (at == c->end || *at != '"') {
-        return false;
-    }
-    *out = (struct str){c->at, (uint32_t)(at - c->at)};
-    c->at = at + 1;
-    return true;
-}
 
 static bool take_id(struct cursor *c, struct str *out)
 {
@@ -175,12 +153,6 @@ static bool take_order(struct cursor *c, struct command_order *out, struct str *
         }
     } while (take(c, ','));
     return take(c, '}') && out->sale.len > 0 && out->lines_count > 0;
-}
-
-static bool is_at_end(struct cursor *c)
-{
-    skip_space(c);
-    return c->at == c->end;
 }
 
 bool json_order_read_plain(struct str body, struct command_order *out)
