@@ -426,7 +426,7 @@ SALES = {
 
         The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). It cannot be
         cached with an API key or `?consistency=strong`. Before you put a cache in front of the gateway, read the
-        [rules for a CDN](../guides/sale-page.md#serve-the-page-through-a-cdn): the paths below a sale are private. The header
+        [rules for a CDN](sale-page.md#serve-the-page-through-a-cdn): the paths below a sale are private. The header
         `Holdfast-Time` is the cluster time at which the response was created.
 
         When a sale is requested 20 times in half a second, the gateway starts to serve it from its own cache. It refreshes this
@@ -592,7 +592,7 @@ BUYERS = {
         - After the buyer has acted, when the page gets the focus, and every five minutes.
 
         The public sale does not show what your back end does for one buyer, so `watch.until` is only
-        [seconds away while few buyers wait](../guides/sale-page.md#how-soon-a-page-shows-a-change).
+        [seconds away while few buyers wait](sale-page.md#how-soon-a-page-shows-a-change).
 
         A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
         [`?min_index=`](http-api.md#read-consistency). The figures in `sale` include the `order` in the same response and
