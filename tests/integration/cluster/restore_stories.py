@@ -73,6 +73,20 @@ def test_a_ledger_entry_that_postgres_lacks_adds_no_unit() -> None:
         assert shop.figures("mug", "available", "on_hand") == (6, 7)
 
 
+def test_a_write_off_that_postgres_lacks_adds_no_unit() -> None:
+    """The refund has cancelled a missing unit, but the list does not know that one was missing."""
+    with open_shop() as shop:
+        order = shop.sell(mug=8)
+        shop.save()
+        shop.ctl("sku", "write-off", "mug", 1, "--reason", "broken")
+        shop.sell(hat=1)
+        shop.ctl("order", "refund", order, "--line", "mug=1")
+        shop.wait_for_database()
+        shop.server.sql("DELETE FROM holdfast.outbox WHERE type = 'stock.changed' AND payload ->> 'kind' = 'write_off'", shop.url)
+        shop.apply(shop.restore())
+        assert shop.figures("mug", "available", "on_hand") == (0, 7)
+
+
 if __name__ == "__main__":
     require_postgres()
     harness.run_tests(globals())

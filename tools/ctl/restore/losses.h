@@ -33,8 +33,8 @@ struct backup_point {
 
 /* The sequence numbers of the events that PostgreSQL has. */
 struct losses_sequences {
-    int64_t last_in_backup;
-    int64_t *items; /* of the lost events */
+    int64_t complete_through; /* The backup or PostgreSQL has every event up to this one. */
+    int64_t *items;           /* of the lost events */
     size_t count, capacity;
 };
 
@@ -261,9 +261,9 @@ bool losses_is_booked(const struct losses *l, const json_t *event);
 /* Like losses_key, for that command. */
 const char *losses_refund_key(const struct losses *l, const json_t *event, const char *step,
                               const char *id);
-/* Adds the event to l->sequences. Sort them after the last one. */
+/* Adds the event to l->sequences. After the last one, losses_find_first_gap advances complete_through. */
 void losses_note_sequence(struct losses *l, const json_t *event);
-void losses_sort_sequences(struct losses *l);
+void losses_find_first_gap(struct losses *l);
 /* Returns a new object with the units that a refund or an exchange took out of its order without restocking them. */
 json_t *losses_count_unrestocked(const struct losses *l, const json_t *event);
 /* Adds factor × the missing units that the order's lost refunds and exchanges have cancelled, if losses_is_booked. */

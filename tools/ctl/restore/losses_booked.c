@@ -4,10 +4,11 @@
  * SKU's changes, which a restore does not repeat. Its listed command therefore has a key that makes it write off all of its units
  * (command.is_booked). The units that cancelled missing ones count as a lost delivery, as restocked units do.
  *
- * Failure mode: only the lack of a ledger entry shows that a unit was missing, and PostgreSQL can lack the entry of another shard.
- * After such a gap in the events, the units count as written off, so too few are on sale. */
+ * Failure mode: only the lack of a ledger entry shows that a unit was missing. PostgreSQL can lack that entry, or the write-off that
+ * made the unit missing. So after the first gap in the events, the units count as written off, and too few may be on sale. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "proto/recovery/restore_key.h"
@@ -46,26 +47,15 @@ static int by_value(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-void losses_sort_sequences(struct losses *l)
+void losses_find_first_gap(struct losses *l)
 {
-    if (l->sequences.count > 0) {
-        qsort(l->sequences.items, l->sequences.count, sizeof l->sequences.items[0], by_value);
+    struct losses_sequences *s = &l->sequences;
+    if (s->count > 0) {
+        qsort(s->items, s->count, sizeof s->items[0], by_value);
     }
-}
-
-/* The ledger entries of a refund or an exchange directly precede its event, one for each SKU at most. */
-static bool has_all_entries(const struct losses *l, const json_t *event, size_t skus)
-{
-    const struct losses_sequences *s = &l->sequences;
-    int64_t end = losses_number(event, "sequence");
-    for (int64_t sequence = end - (int64_t)skus; sequence < end; sequence++) {
-        if (sequence > s->last_in_backup &&
-            (s->count == 0 ||
-             bsearch(&sequence, s->items, s->count, sizeof s->items[0], by_value) == NULL)) {
-            return false;
-        }
+    for (size_t i = 0; i < s->count && s->items[i] <= s->complete_through + 1; i++) {
+        s->complete_through = MAX(s->complete_through, s->items[i]);
     }
-    return true;
 }
 
 /* ---- units that cancelled missing ones ---- */
@@ -99,7 +89,7 @@ void losses_count_cancelled(const struct losses *l, json_t *counts, const char *
         json_t *units = losses_count_unrestocked(l, event);
         /* The events of a second history have their own sequence numbers. */
         is_known = json_object_get(event, "is_stray") == NULL &&
-                   has_all_entries(l, event, json_object_size(units));
+                   losses_number(event, "sequence") <= l->sequences.complete_through;
         json_object_foreach(units, sku, value)
         {
             losses_count(given, sku, json_integer_value(value));

@@ -39,7 +39,8 @@
 /* The restored cluster's own counts: losses_oversold.c. */
 #define OVERSOLD_SQL                                                                               \
     "SELECT json_build_object('sku', sku, 'reason', reason) FROM holdfast.stock_changes"           \
-    " WHERE kind = 'count' AND reason LIKE '%%" HELD_BACK_OVERSOLD "' AND log_index > %" PRIu64
+    " WHERE kind = 'count' AND change = 0 AND reason LIKE '%%" HELD_BACK_OVERSOLD "'"              \
+    " AND log_index > %" PRIu64 " ORDER BY sequence"
 
 /* A stray can have been recorded twice. One from before the split, which PostgreSQL lacked, can have been written since: it
  * is then in the outbox, or it was set aside as an ordinary event, which sorts first. */
@@ -169,7 +170,8 @@ static void take_import(struct losses *l, json_t *row)
 
 static void take_backup_sequence(struct losses *l, json_t *row)
 {
-    l->sequences.last_in_backup = MAX(l->sequences.last_in_backup, losses_number(row, "sequence"));
+    struct losses_sequences *s = &l->sequences;
+    s->complete_through = MAX(s->complete_through, losses_number(row, "sequence"));
 }
 
 static void take_oversold(struct losses *l, json_t *row)
@@ -304,9 +306,9 @@ uint64_t losses_old_below(const struct losses *l)
 static enum ctl_exit read_for_missing_units(struct losses *l, struct ctl_servers *s)
 {
     char sql[512];
-    losses_sort_sequences(l);
     snprintf(sql, sizeof sql, BACKUP_SEQUENCE_SQL, losses_old_below(l));
     enum ctl_exit rv = read_servers(l, s, "holdfast.pruned", sql, take_backup_sequence);
+    losses_find_first_gap(l);
     snprintf(sql, sizeof sql, OVERSOLD_SQL, losses_old_below(l));
     return rv == CTL_OK ? read_servers(l, s, "holdfast.stock_changes", sql, take_oversold) : rv;
 }

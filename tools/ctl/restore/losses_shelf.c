@@ -143,6 +143,13 @@ void losses_count_taken_from_stock(struct losses *l)
 
 /* ---- counts ---- */
 
+static bool states_oversold(const json_t *entry)
+{
+    uint32_t units;
+    return losses_number(entry, "change") == 0 &&
+           held_back_read_oversold(str_from(losses_text(entry, "reason")), &units);
+}
+
 /* Returns a new object with the step of each counted SKU. A SKU whose listed refunds must precede the count gets it at the end. */
 static json_t *plan_counts(const struct losses *l, bool is_final)
 {
@@ -152,13 +159,12 @@ static json_t *plan_counts(const struct losses *l, bool is_final)
         const json_t *entry = json_array_get(l->stock_changes, i);
         const char *kind = losses_text(entry, "kind");
         struct held_back held = {0};
-        uint32_t oversold;
         sku = losses_text(entry, "sku");
         held_back_add_entry(&held, STOCK_COUNT, 0, str_from(losses_text(entry, "reason")));
         if (strcmp(kind, "refund") == 0) {
             losses_count(refunded, sku, losses_number(entry, "change") > 0 ? 1 : 0);
         } else if (strcmp(kind, "count") == 0 && held.units == 0 && held.departed == 0 &&
-                   !held_back_read_oversold(str_from(losses_text(entry, "reason")), &oversold)) {
+                   !states_oversold(entry)) {
             bool is_after_refund = json_object_get(refunded, sku) != NULL;
             bool must_wait =
                 losses_number(refunded, sku) > 0 && json_object_get(l->counted_first, sku) == NULL;
