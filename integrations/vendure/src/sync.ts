@@ -77,10 +77,17 @@ export class HoldfastSync {
         return true
     }
 
-    /** Releases a cancelled cart, and refuses one whose payments have not placed it in time. Returns whether it still has time. */
+    /**
+     * Releases a cancelled cart, and refuses one whose payments have not placed it in time. Returns whether it still has time.
+     * A shop without `carts` may rely on keeping such payments, for example as deposits, so its staff only get a note.
+     */
     private checkCart: Step<boolean> = async (ctx, order, link) => {
         if (link.state !== "cart") return false
-        const { refusal, retryAtMs } = await this.repayments.checkUnplaced(ctx, order, link.reservation?.sale_id)
+        const { taken, refunded } = money(order)
+        if (!this.options.carts && taken > refunded) {
+            await this.notes.addOnce(ctx, order, "A payment does not cover the cart. Refund it unless the rest is paid.")
+        }
+        const { refusal, retryAtMs } = this.options.carts ? await this.repayments.checkUnplaced(ctx, order, link.reservation?.sale_id) : {}
         if (link.reservationId && (refusal || order.state === "Cancelled")) {
             await this.holdfast.call("cancelOrder", { path: { order: link.reservationId } })
                 .catch(ignore("ORDER_NOT_CANCELLABLE", "NOT_FOUND"))

@@ -253,33 +253,29 @@ test("Vendure's Stripe plug-in, which takes the money before the gate", { concur
         await synchronized(buyer.id)
         assert.deepEqual([(await buyer.inVendure()).state, intent.refunds, await available(drop)], ["Cancelled", [12490], 1])
     }),
-    t.test("refunds a payment for a cart that has grown since, after the payment timeout", async () => {
+    t.test("tells the staff about a payment for a cart that has grown since, and keeps it", async () => {
         const buyer = await Buyer.atPayment(await createDrop(1)), intent = await buyer.openStripe()
         await change(buyer, `addItemToOrder(productVariantId: ${socks}, quantity: 1)`)
         await buyer.payAtStripe(intent)
-        await pausedUntil(buyer)
-        assert.equal((await buyer.inHoldfast()).status, "pending_payment")
-        await passTime(buyer.id, HOUR_MS)
+        await buyer.noted(/does not cover the cart/)
         await synchronized(buyer.id)
-        await buyer.reaches("Cancelled", "cancelled")
-        assert.deepEqual(intent.refunds, [12490])
+        assert.deepEqual([(await buyer.inHoldfast()).status, intent.refunds], ["pending_payment", []])
     }),
-    t.test("refunds a payment for a cart that has grown and has no reservation", async () => {
+    t.test("tells the staff about a payment for a cart that has grown and has no reservation", async () => {
         const [drop, buyer] = [await createDrop(1), await Buyer.register()]
         await change(buyer, `addItemToOrder(productVariantId: ${drop.variant}, quantity: 1)`)
         assert.equal(await buyer.proceed(), "HOLDFAST_NO_RESERVATION")
         const intent = await buyer.openStripe()
         await change(buyer, `addItemToOrder(productVariantId: ${socks}, quantity: 1)`)
         await buyer.payAtStripe(intent)
-        await synchronized(buyer.id)
-        assert.deepEqual([(await buyer.inVendure()).state, intent.refunds], ["Cancelled", [12490]])
+        await buyer.noted(/does not cover the cart/)
     }),
 ]).then(() => undefined))
 
-test("the rest of a payment confirms the order without waiting for the payment timeout", async () => {
+test("the rest of a payment confirms the order", async () => {
     const buyer = await Buyer.atPayment(await createDrop(1))
     await buyer.pay("direct: true, part: 1000")
-    await pausedUntil(buyer)
+    await buyer.noted(/does not cover the cart/)
     await buyer.pay("direct: true")
     await buyer.reaches("PaymentSettled", "paid")
 })

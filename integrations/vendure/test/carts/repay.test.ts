@@ -183,6 +183,17 @@ test("a new order is confirmed between two retries of refunds", async () => {
     for (const { order } of late) await wait(order, 24 * HOUR_MS)
 })
 
+test("with carts, a drop's cart that is paid in part is repaid after the payment timeout", async () => {
+    const drop = await sharedDrop(1)
+    const buyer = await Buyer.atPayment(drop)
+    const order = new Purchase(buyer.id)
+    await buyer.pay("direct: true, part: 1000")
+    assert.equal(await order.outcome(), "ArrangingPayment Settled")
+    await wait(order, HOUR_MS)
+    assert.equal(await order.outcome(), "Cancelled Refunded")
+    await expectSku(drop.variant, { available: 1, reserved: 0 })
+})
+
 test("a drop's cart that waits for its refund adds nothing to the shared stock", async () => {
     const drop = await sharedDrop(1)
     const buyer = await Buyer.atPayment(drop)
