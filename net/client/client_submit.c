@@ -101,6 +101,13 @@ static void frame_release(struct client *c, struct client_frame *f)
     c->spare = f;
 }
 
+/* Each HTTP request has its own copy of its author. */
+static bool is_same_author(const struct command_author *a, const struct command_author *b)
+{
+    return a == b || (a != NULL && b != NULL && str_equal(a->person, b->person) &&
+                      str_equal(a->from, b->from) && str_equal(a->credential, b->credential));
+}
+
 /* Takes as many queued commands as one frame holds, from the head. Returns how many, and their
  * size. A frame has one author. A leader that does not pace the audit log gets such commands one by one, or its ring of
  * entries would overflow before they are copied. */
@@ -118,7 +125,8 @@ static uint32_t measure_frame(const struct client *c, size_t *commands_size, uin
     TAILQ_FOREACH(r, &c->queue, beside)
     {
         size_t size = submit_request_command_size(r->size);
-        if (count == count_max || r->author != author || *commands_size + size > size_max) {
+        if (count == count_max || !is_same_author(r->author, author) ||
+            *commands_size + size > size_max) {
             break;
         }
         *commands_size += size;

@@ -29,8 +29,10 @@ static void test_joined(void **state)
 /* Returns how many frames carry five commands of one author, five of another, and five of nobody. */
 static uint32_t count_frames_of_authors(bool leader_paces)
 {
-    static const struct command_author authors[] = {{{"", 0}, {"ann", 3}, {"", 0}},
-                                                    {{"", 0}, {"bob", 3}, {"", 0}}};
+    static struct command_author authors[10]; /* As in a gateway, each command has its own copy. */
+    for (uint32_t i = 0; i < ARRAY_COUNT(authors); i++) {
+        authors[i] = (struct command_author){{"", 0}, str_from(i < 5 ? "ann" : "bob"), {"", 0}};
+    }
     static struct request many[15];
     struct client *c = start(0, 0);
     nodes[0].paces_audit_log = leader_paces;
@@ -39,7 +41,7 @@ static uint32_t count_frames_of_authors(bool leader_paces)
     for (uint32_t i = 0; i < ARRAY_COUNT(many); i++) {
         encode(&many[i], 10 + i, true);
         assert_int_equal(submit(c, &many[i], PATIENCE), CLIENT_OK);
-        client_submit_author(&many[i].submit, i < 10 ? &authors[i / 5] : NULL);
+        client_submit_author(&many[i].submit, i < 10 ? &authors[i] : NULL);
     }
     for (uint32_t i = 0; i < ARRAY_COUNT(many); i++) {
         run_until(&many[i].done);
