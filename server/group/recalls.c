@@ -1,11 +1,11 @@
-/* See recalls.h. Each order has one place, by its id:
+/* See recalls.h. Each order that is being recalled has one place:
  *
  *     free ──command──▶ wanted ──turn──▶ reading ──found, absent──▶ proposed ──applied──▶ free
  *                          ▲                │ away                      │ read too early: wanted
  *                          └── a second ────┴────────▶ failed ◀─────────┘ no room, does not fit
  *
- * An order whose place is taken by another one waits: its command is BUSY and comes again. The totals of a user take the
- * place of the order that needs them.
+ * While all places are taken, an order waits: its command is BUSY and comes again. The totals of a user take the place of the
+ * order that needs them.
  *
  * An order that was read for a user who does not own it is not proposed, and its place is free again. Its owner is noted
  * elsewhere, because another order can take the place before the command comes again. */
@@ -56,15 +56,42 @@ struct recall {
 struct recalls {
     struct group *group;
     uint32_t wanted;
+    /* The search for a free place begins here, so that a failure is remembered for as long as possible. */
+    uint32_t next;
     struct recall_figures figures;
+    uint64_t orders[RECALLS_MAX]; /* the order of each place, close together for the search */
     struct recall places[RECALLS_MAX];
     struct owner_note owners[OWNERS_MAX];
 };
 
+static bool is_taken(const struct recall *x)
+{
+    return x->state != RECALL_FREE && x->state != RECALL_FAILED;
+}
+
+/* Returns the place that the order has or last had, or else a free one. NULL: all are taken. */
 static struct recall *place_of(struct recalls *r, uint64_t order)
 {
-    uint64_t hash = order * 0x9E3779B97F4A7C15u;
-    return &r->places[(hash >> 32) % RECALLS_MAX];
+    for (uint32_t i = 0; i < RECALLS_MAX; i++) {
+        if (r->orders[i] == order) {
+            return &r->places[i];
+        }
+    }
+    for (uint32_t i = 0; i < RECALLS_MAX; i++) {
+        struct recall *x = &r->places[(r->next + i) % RECALLS_MAX];
+        if (!is_taken(x)) {
+            return x;
+        }
+    }
+    return NULL;
+}
+
+static void take_place(struct recalls *r, struct recall *x, uint64_t order)
+{
+    uint32_t place = (uint32_t)(x - r->places);
+    r->next = place + 1;
+    r->orders[place] = x->order = order;
+    x->owner = r;
 }
 
 static void want(struct recall *x)
@@ -120,7 +147,6 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
                                 struct reply *reply)
 {
     const struct group *g = r->group;
-    struct recall *x = place_of(r, reply->order);
     bool away = g->archive == NULL && !engine_has_every_order(g->engine);
     if (recall_of(r, work) != NULL || away) {
         r->figures.away_total += away ? 1 : 0;
@@ -133,15 +159,18 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
         reply->order = 0;
         return HOLDFAST__STATUS__STATUS_OK;
     }
+    struct recall *x = place_of(r, reply->order);
+    if (x == NULL) {
+        return HOLDFAST__STATUS__STATUS_BUSY;
+    }
     bool failed = x->state == RECALL_FAILED && uv_now(g->loop) - x->failed_ms < FAILED_MS;
     if (failed && x->order == reply->order) {
         reply->result = x->refusal.result;
         reply->detail = x->refusal.detail;
         return HOLDFAST__STATUS__STATUS_OK;
     }
-    if (x->state == RECALL_FREE || x->state == RECALL_FAILED) {
-        x->owner = r;
-        x->order = reply->order;
+    if (!is_taken(x)) {
+        take_place(r, x, reply->order);
         (void)str_copy(x->asker, sizeof x->asker, asker);
         x->of_user = reply->detail == ARCHIVED_USER;
         if (x->of_user) {
@@ -156,11 +185,14 @@ bool recalls_hold(struct recalls *r, const struct command *c)
 {
     static struct order_view view;
     uint64_t order = command_order(c);
-    const struct recall *x = place_of(r, order);
-    if (order == 0 || (x->state != RECALL_WANTED && x->state != RECALL_READING)) {
+    if (order == 0) {
         return false;
     }
-    return x->order == order || !engine_get_order(r->group->engine, order, &view);
+    const struct recall *x = place_of(r, order);
+    if (x == NULL) {
+        return !engine_get_order(r->group->engine, order, &view);
+    }
+    return x->state == RECALL_WANTED || x->state == RECALL_READING;
 }
 
 /* ---- proposing ---- */

@@ -97,9 +97,12 @@ static void wake(struct archive_reader *r)
 void archive_reader_put(struct archive_reader *r, struct archive_request *request)
 {
     pthread_mutex_lock(&r->mutex);
+    bool is_first = r->waiting.first == NULL;
     list_add(&r->waiting, request);
     pthread_mutex_unlock(&r->mutex);
-    wake(r);
+    if (is_first) { /* Otherwise the thread has been woken already. */
+        wake(r);
+    }
 }
 
 struct archive_request *archive_reader_take(struct archive_reader *r)
@@ -120,14 +123,23 @@ bool archive_reader_is_away(struct archive_reader *r)
 
 /* ---- the thread ---- */
 
+/* The loop gets the answers together, so that their recalls share a log entry. */
+static void finish_all(struct archive_reader *r, struct archive_request *const *requests,
+                       size_t count)
+{
+    pthread_mutex_lock(&r->mutex);
+    for (size_t i = 0; i < count; i++) {
+        list_add(&r->done, requests[i]);
+    }
+    pthread_mutex_unlock(&r->mutex);
+    r->answered(r->ctx);
+}
+
 static void finish(struct archive_reader *r, struct archive_request *request,
                    struct archive_answer *answer)
 {
     request->answer = answer;
-    pthread_mutex_lock(&r->mutex);
-    list_add(&r->done, request);
-    pthread_mutex_unlock(&r->mutex);
-    r->answered(r->ctx);
+    finish_all(r, &request, 1);
 }
 
 static bool can_share_query(const struct archive_question *a, const struct archive_question *b)
@@ -371,8 +383,9 @@ static void answer_requests(struct archive_reader *r, struct archive_request *co
         if (answer->outcome == ARCHIVE_AWAY && !answer->is_elsewhere) {
             disconnect(r); /* another server of the URL may know more */
         }
-        finish(r, requests[i], answer);
+        requests[i]->answer = answer;
     }
+    finish_all(r, requests, count);
 }
 
 /* The server may have been restarted while nobody asked, so a request gets a second attempt. */

@@ -30,11 +30,11 @@ enum column {
 };
 
 /* For each extra "AMOUNT SIZE LABEL", where SIZE counts the label's bytes. */
-#define EXTRAS_SQL                                                                                 \
-    "CASE WHEN jsonb_typeof(x.fields -> 'extras') = 'array' THEN"                                  \
+#define EXTRAS_SQL(extras)                                                                         \
+    "CASE WHEN jsonb_typeof(" extras ") = 'array' THEN"                                            \
     " (SELECT string_agg(concat_ws(' ', e ->> 'amount',"                                           \
     " length(convert_to(e ->> 'label', 'UTF8')), e ->> 'label'), '' ORDER BY n)"                   \
-    " FROM jsonb_array_elements(x.fields -> 'extras') WITH ORDINALITY AS y(e, n)) END"
+    " FROM jsonb_array_elements(" extras ") WITH ORDINALITY AS y(e, n)) END"
 
 /* The units that left the stock with the last refund of a refunded order, as an object by SKU. One that was paid too late had
  * none. OFFSET 0: once for each order. */
@@ -61,18 +61,27 @@ enum column {
     "(SELECT outcome FROM holdfast.payments WHERE order_id = o.id AND shard = %s"                  \
     " AND outcome IN ('paid', 'refund_due') ORDER BY sequence DESC LIMIT 1)"
 
-/* The fields come as JSON, in which what an older schema lacks is just not there. */
-static void put_fields(const char *payment, const char *consumed, struct text *sql)
+/* Unless the schema is known to have all columns, the fields come from the rows as JSON, in which what an older schema lacks is
+ * just not there. That doubles the cost of an order. */
+static void put_fields(bool has_all_columns, const char *payment, const char *consumed,
+                       struct text *sql)
 {
-    text_appendf(sql, " o.id, %s, j.fields ->> 'refunded', %s, j.fields ->> 'shipped', " EXTRAS_SQL,
-                 payment, consumed);
+    if (has_all_columns) {
+        text_appendf(sql, " o.id, %s, l.refunded, %s, l.shipped, " EXTRAS_SQL("o.extras"), payment,
+                     consumed);
+    } else {
+        text_appendf(sql, " o.id, %s, j.fields ->> 'refunded', %s, j.fields ->> 'shipped', ",
+                     payment, consumed);
+        text_appendf(sql, EXTRAS_SQL("x.fields -> 'extras'"));
+    }
     for (size_t i = 0; i < record_order.count; i++) {
         const struct record_field *f = &record_order.fields[i];
         if ((f->how & SHOW_KINDS) == SHOW_TIME) {
             text_appendf(sql, ", (extract(epoch FROM o.%s) * 1000)::bigint AS %s", f->json,
                          f->json);
         } else if (i > 0 && f->of == NULL && f->derive == NULL) {
-            text_appendf(sql, ", x.fields ->> '%s' AS %s", f->json, f->json);
+            text_appendf(sql, has_all_columns ? ", o.%s AS %s" : ", x.fields ->> '%s' AS %s",
+                         f->json, f->json);
         }
     }
     text_appendf(sql, ", getdatabaseencoding() AS encoding, pg_backend_pid() AS pid");
@@ -91,22 +100,23 @@ static void put_order_query(const struct archive_question *q, const char *id, co
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %s), 1, 0, 0,",
                  shard);
-    put_fields("p.payment_id", q->with_consumed ? "c.units ->> l.sku" : "0", sql);
+    put_fields(q->with_shelf, "p.payment_id", q->with_consumed ? "c.units ->> l.sku" : "0", sql);
     if (q->with_shelf) {
         text_appendf(sql, WRITE_OFF_SQL);
     }
-    text_appendf(
-        sql,
-        " FROM (SELECT 1) AS always"
-        " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %s) o"
-        " ON true" FIELDS_SQL
-        " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
-        " AND shard = %s AND outcome IN ('paid', 'refund_due')"
-        " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
-        " ON true%s"
-        " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = %s"
-        " AND shard = %s) l ON l.order_id = o.id" LINE_FIELDS_SQL " ORDER BY o.id DESC, l.line",
-        id, shard, id, shard, q->with_consumed ? CONSUMED_SQL("p.outcome") : "", id, shard);
+    text_appendf(sql,
+                 " FROM (SELECT 1) AS always"
+                 " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %s) o"
+                 " ON true%s"
+                 " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
+                 " AND shard = %s AND outcome IN ('paid', 'refund_due')"
+                 " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
+                 " ON true%s"
+                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = %s"
+                 " AND shard = %s) l ON l.order_id = o.id%s ORDER BY o.id DESC, l.line",
+                 id, shard, q->with_shelf ? "" : FIELDS_SQL, id, shard,
+                 q->with_consumed ? CONSUMED_SQL("p.outcome") : "", id, shard,
+                 q->with_shelf ? "" : LINE_FIELDS_SQL);
 }
 
 /* Planning the query costs several times as much as running it, so the session keeps a plan for each shard. */
@@ -325,7 +335,7 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
         text_appendf(sql, ", (SELECT 0");
     }
     text_appendf(sql, "),");
-    put_fields("NULL", "o.consumed", sql);
+    put_fields(false, "NULL", "o.consumed", sql);
     if (q->payment[0] != '\0') {
         put_paid_order(q, sql);
     }

@@ -320,22 +320,26 @@ static void test_read_once_for_many(void **state)
     assert_false(recalls_answered(f->recalls, &other));
 }
 
-/* Retries must not fill the log and the audit log while another order has the place. An order in memory never waits. */
+/* An order waits only while all places are taken. Its retries must not fill the log and the audit log meanwhile. An order in
+ * memory never waits. */
 static void test_waiting_for_a_place(void **state)
 {
     struct fixture *f = *state;
-    struct reply reply;
+    struct submit_work work = {.count = 1};
     struct command other = {.kind = COMMAND_ORDER_REFUND, .order_refund = {.order = ORDER + 1}};
-    ask(f, &reply);
-    recalls_turn(f->recalls);
-    while (!recalls_hold(f->recalls, &other)) {
-        other.order_refund.order++;
-        assert_true(other.order_refund.order < ORDER + 100ULL * RECALLS_MAX);
+    for (uint64_t i = RECALLS_MAX; i > 0; i--) {
+        struct reply reply = {.result = RESULT_ARCHIVED, .order = ORDER + 2 * (i - 1)};
+        assert_false(recalls_hold(f->recalls, &other));
+        assert_int_equal(recalls_answer(f->recalls, &work, &reply), HOLDFAST__STATUS__STATUS_BUSY);
     }
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, RECALLS_MAX);
+    assert_true(recalls_hold(f->recalls, &other));
     in_memory = other.order_refund.order;
     assert_false(recalls_hold(f->recalls, &other));
     in_memory = 0;
     answer(ARCHIVE_FOUND);
+    apply(f, RESULT_OK, 0);
     assert_false(recalls_hold(f->recalls, &other));
 }
 
