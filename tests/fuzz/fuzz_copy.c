@@ -242,7 +242,7 @@ static void check_statements(const struct events *m, const struct text *statemen
             if (*at == '\'') {
                 struct str literal = read_literal(&at, at[-1] == 'E', text, sizeof text);
                 CHECK(i == CALL_PUT_TOTALS      ? is_batch(literal, "amount")
-                      : i == CALL_PUT_SHIPMENTS ? is_batch(literal, "quantity")
+                      : i == CALL_PUT_SHIPMENTS ? is_batch(literal, "sequence")
                                                 : is_told(m, literal));
             } else {
                 CHECK(isdigit((unsigned char)*at) || strchr("-, E", *at) != NULL);

@@ -117,12 +117,14 @@ bool sim_json_put_shipments(struct sim_ops *ops, const char *json)
     static const char key[] = ",\"id\":";
     while ((json = strstr(json, key)) != NULL) {
         struct sim_op *op = sim_ops_find_order(ops, (uint64_t)number(&json, key));
-        int64_t line = number(&json, ",\"line\":") - 1;
-        if (op == NULL || line < 0 || line >= SIM_LINES_MAX) {
+        if (op == NULL) {
             return false;
         }
-        op->shipped_lines |= 1U << line;
-        op->row.order.shipped[line] = (uint16_t)number(&json, ",\"shipped\":");
+        op->shipment = true;
+        for (size_t i = 0; !skip(&json, "]"); i++) {
+            CHECK(i < SIM_LINES_MAX);
+            op->row.order.shipped[i] = (uint16_t)number(&json, i == 0 ? ",\"shipped\":[" : ",");
+        }
     }
     return true;
 }

@@ -156,8 +156,8 @@ static void change_total(const struct sim_rows *r, const struct sim_op *op, stru
         o->amount = c->amount;
         o->total = c->total;
     }
-    for (uint32_t i = 0; i < SIM_LINES_MAX; i++) {
-        o->shipped[i] = (op->shipped_lines >> i & 1) != 0 ? c->shipped[i] : o->shipped[i];
+    if (op->shipment) {
+        memcpy(o->shipped, c->shipped, sizeof c->shipped);
     }
     if (op->whole) {
         memcpy(o->consumed, c->consumed, sizeof c->consumed);

@@ -120,12 +120,12 @@ enum sim_op_kind {
 struct sim_op {
     enum sim_op_kind kind;
     struct sim_row row;
-    bool details;           /* OP_CHANGE_ORDER: also sets pay_by and reference */
-    bool refund;            /* OP_CHANGE_ORDER: what it has given back, too */
-    bool total;             /* OP_CHANGE_ORDER: its amount and total, too */
-    bool whole;             /* OP_CHANGE_ORDER: what it consumed, too */
-    uint32_t shipped_lines; /* OP_CHANGE_ORDER: a bit for each order line whose `shipped` it sets */
-    uint32_t shard;         /* OP_WATERMARK */
+    bool details;   /* OP_CHANGE_ORDER: also sets pay_by and reference */
+    bool refund;    /* OP_CHANGE_ORDER: what it has given back, too */
+    bool total;     /* OP_CHANGE_ORDER: its amount and total, too */
+    bool whole;     /* OP_CHANGE_ORDER: what it consumed, too */
+    bool shipment;  /* OP_CHANGE_ORDER: its shipped units, too */
+    uint32_t shard; /* OP_WATERMARK */
     struct sim_watermark watermark;
     char cluster[33]; /* OP_CLUSTER */
     uint64_t shards;

@@ -1,4 +1,5 @@
-/* See persister_shipments.h. The argument of holdfast.put_shipments has one object for each row of the ledger. */
+/* See persister_shipments.h. The argument of holdfast.put_shipments has one object for each event. Its order lines are arrays,
+ * because PostgreSQL needs as long to parse an object for each as to insert its row. */
 #include "storage/postgres/writer/persister_shipments.h"
 
 #include <inttypes.h>
@@ -6,38 +7,48 @@
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/writer/persister_json.h"
 
-/* The caller closes the object. */
-static void begin_row(struct text *json, const struct persister_event *e, struct str sku,
-                      int64_t quantity)
+static void put_total(struct text *json, const struct stock_change_view *stock)
+{
+    text_append_str(json, STR_LITERAL(",\"skus\":["));
+    persister_append_text(json, stock->sku);
+    text_appendf(json, "],\"quantities\":[%" PRId64 "]", stock->change);
+}
+
+static void put_order_lines(struct text *json, const struct persister_event *e)
+{
+    text_append_str(json, STR_LITERAL(",\"skus\":["));
+    for (uint32_t i = 0; i < e->lines_count; i++) {
+        text_append(json, ",", i > 0 ? 1 : 0);
+        persister_append_text(json, e->lines[i].sku);
+    }
+    text_append_str(json, STR_LITERAL("],\"quantities\":["));
+    for (uint32_t i = 0; i < e->lines_count; i++) {
+        text_appendf(json, "%s%d", i > 0 ? "," : "", e->lines[i].shipped_now);
+    }
+    text_appendf(json, "],\"id\":%" PRIu64 ",\"shipped\":[", e->order);
+    for (uint32_t i = 0; i < e->lines_count; i++) {
+        text_appendf(json, "%s%u", i > 0 ? "," : "", e->lines[i].shipped);
+    }
+    text_append(json, "]", 1);
+}
+
+static void put_event(struct text *json, const struct persister_event *e)
 {
     text_append(json, json->len == 0 ? "[" : ",", 1);
     text_appendf(json,
                  "{\"sequence\":%" PRIu64 ",\"shard\":%u,\"log_index\":%" PRIu64
-                 ",\"time_ms\":%" PRId64 ",\"cause\":\"%s\",\"quantity\":%" PRId64 ",\"sku\":",
-                 e->sequence, e->shard, e->index, e->time_ms, shipment_cause_name(e->shipment),
-                 quantity);
-    persister_append_text(json, sku);
+                 ",\"time_ms\":%" PRId64 ",\"cause\":\"%s\"",
+                 e->sequence, e->shard, e->index, e->time_ms, shipment_cause_name(e->shipment));
     if (e->by.len > 0) {
         text_append_str(json, STR_LITERAL(",\"changed_by\":"));
         persister_append_text(json, e->by);
     }
-}
-
-static void put_rows(struct text *json, const struct persister_event *e)
-{
     if (e->stock != NULL) {
-        begin_row(json, e, e->stock->sku, e->stock->change);
-        text_append(json, "}", 1);
-        return;
+        put_total(json, e->stock);
+    } else {
+        put_order_lines(json, e);
     }
-    for (uint32_t i = 0; i < e->lines_count; i++) {
-        const struct persister_line *line = &e->lines[i];
-        if (line->shipped_now != 0) {
-            begin_row(json, e, line->sku, line->shipped_now);
-            text_appendf(json, ",\"id\":%" PRIu64 ",\"line\":%u,\"shipped\":%u}", e->order, i + 1,
-                         line->shipped);
-        }
-    }
+    text_append(json, "}", 1);
 }
 
 bool persister_shipments_write(struct text *sql, const struct persister_event *const *events,
@@ -46,7 +57,7 @@ bool persister_shipments_write(struct text *sql, const struct persister_event *c
     text_clear(json);
     for (size_t i = 0; i < count; i++) {
         if (events[i]->shipment != SHIPMENT_NONE) {
-            put_rows(json, events[i]);
+            put_event(json, events[i]);
         }
     }
     if (json->len == 0) {

@@ -263,9 +263,10 @@ class Batches(Case):
 
     def shipped(self, first, last):
         """Each order ships two units of its first order line, and then takes one back. The rows are in the reverse order."""
-        return f"""SELECT holdfast.put_shipments(jsonb_agg(jsonb_build_object('id', n, 'shard', n % 64, 'line', 1, 'sku', 'sku-1',
-                'sequence', 2 * n + step, 'quantity', 2 - 3 * step, 'shipped', 2 - step, 'cause', 'ship', 'log_index', n,
-                'time_ms', 0) ORDER BY step DESC)) FROM generate_series({first}, {last}) n, generate_series(0, 1) step;"""
+        return f"""SELECT holdfast.put_shipments(jsonb_agg(jsonb_build_object('id', n, 'shard', n % 64, 'skus', ARRAY['sku-1'],
+                'sequence', 2 * n + step, 'quantities', ARRAY[2 - 3 * step], 'shipped', ARRAY[2 - step], 'cause', 'ship',
+                'log_index', n, 'time_ms', 0) ORDER BY step DESC))
+            FROM generate_series({first}, {last}) n, generate_series(0, 1) step;"""
 
     def test_shipments_do_not_read_whole_tables(self):
         """The plan is made for small tables, which then grow."""

@@ -750,10 +750,10 @@ static void test_shipments(void **unused)
     assert_string_equal(
         text_cstring(&rows.later),
         "SELECT holdfast.put_shipments(E'[{\"sequence\":2,\"shard\":1,\"log_index\":101,"
-        "\"time_ms\":1795359600124,\"cause\":\"unship\",\"quantity\":-1,\"sku\":\"blue\","
-        "\"changed_by\":\"tom\",\"id\":4194304,\"line\":2,\"shipped\":1},"
+        "\"time_ms\":1795359600124,\"cause\":\"unship\",\"changed_by\":\"tom\","
+        "\"skus\":[\"red\",\"blue\"],\"quantities\":[0,-1],\"id\":4194304,\"shipped\":[1,1]},"
         "{\"sequence\":3,\"shard\":2,\"log_index\":102,\"time_ms\":1795359600125,"
-        "\"cause\":\"import\",\"quantity\":7,\"sku\":\"it''s\"}]');");
+        "\"cause\":\"import\",\"skus\":[\"it''s\"],\"quantities\":[7]}]');");
     persister_rows_close(&rows);
 }
 

@@ -1,47 +1,48 @@
 -- The shipped units of order lines, and their ledger holdfast.shipments. The head of write.sql explains the plans.
 
--- Sets the shipped units of those order lines that are within the span, with the settings of put_shipments.
-CREATE OR REPLACE FUNCTION holdfast.write_shipped(ids bigint[], shards integer[], lines smallint[], units integer[], span integer[])
-RETURNS void
+-- Sets the shipped units of those orders that are within the span, with the settings of put_shipments. Each item of units is the
+-- text of an array with one number for each order line.
+CREATE OR REPLACE FUNCTION holdfast.write_shipped(ids bigint[], shards integer[], units text[], span integer[]) RETURNS void
 LANGUAGE plpgsql AS $$
 BEGIN
-    UPDATE holdfast.order_lines l SET shipped = c.shipped
-        FROM unnest(ids, shards, lines, units) AS c(id, shard, line, shipped)
-        WHERE l.order_id = ANY (ARRAY[c.id]) AND l.line = c.line AND l.shard = c.shard AND holdfast.is_within(l.shard, span);
+    UPDATE holdfast.order_lines l SET shipped = c.shipped[l.line]
+        FROM (SELECT u.id, u.shard, u.shipped::integer[] FROM unnest(ids, shards, units) AS u(id, shard, shipped) OFFSET 0) c
+        WHERE l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard AND holdfast.is_within(l.shard, span)
+          AND l.shipped <> c.shipped[l.line];
 END $$;
 
--- Writes all shipments of a transaction, after the rows of their orders. changes is an array with one object for each new row of
--- the ledger. An object with an order also has the position of the order line, and its shipped units after the event.
+-- Writes all shipments of a transaction, after the rows of their orders. changes is an array with one object for each event, whose
+-- arrays skus and quantities give its rows of the ledger. An event of an order lists all its order lines, and also has their
+-- shipped units afterwards.
 CREATE OR REPLACE FUNCTION holdfast.put_shipments(changes jsonb) RETURNS void
 LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 DECLARE
     ids    bigint[];
     shards integer[];
-    lines  smallint[];
-    units  integer[];
+    units  text[];
 BEGIN
     WITH given AS MATERIALIZED (
-        SELECT * FROM jsonb_to_recordset(changes)
-            AS c(id bigint, sequence bigint, shard integer, sku text, quantity bigint, cause text, log_index bigint, time_ms bigint,
-                 changed_by text, line smallint, shipped integer)
+        SELECT c.*, 'epoch'::timestamptz + c.time_ms * interval '1 ms' AS changed_at FROM jsonb_to_recordset(changes)
+            AS c(id bigint, sequence bigint, shard integer, cause text, log_index bigint, time_ms bigint, changed_by text,
+                 skus text[], quantities bigint[], shipped integer[])
     ), kept AS (
         INSERT INTO holdfast.shipments (order_id, sequence, shard, sku, quantity, cause, log_index, changed_at, changed_by)
-            SELECT g.id, g.sequence, g.shard, g.sku, g.quantity, g.cause, g.log_index,
-                   'epoch'::timestamptz + g.time_ms * interval '1 ms', g.changed_by
-            FROM given g
+            SELECT * FROM (SELECT g.id, g.sequence, g.shard, unnest(g.skus), unnest(g.quantities) AS quantity, g.cause,
+                                  g.log_index, g.changed_at, g.changed_by FROM given g) line
+            WHERE line.quantity <> 0
     )
-    SELECT array_agg(n.id), array_agg(n.shard), array_agg(n.line), array_agg(n.shipped) INTO ids, shards, lines, units
-        FROM (SELECT DISTINCT ON (g.id, g.line) g.id, g.shard, g.line, g.shipped FROM given g
-              WHERE g.id IS NOT NULL ORDER BY g.id, g.line, g.sequence DESC) n;
+    SELECT array_agg(n.id), array_agg(n.shard), array_agg(n.shipped::text) INTO ids, shards, units
+        FROM (SELECT DISTINCT ON (g.id) g.id, g.shard, g.shipped FROM given g
+              WHERE g.id IS NOT NULL ORDER BY g.id, g.sequence DESC) n;
     IF ids IS NULL THEN
         RETURN;
     END IF;
     IF (SELECT c.shards FROM holdfast.cluster c) > 128 THEN -- A plan for all partitions could exhaust the server's locks.
         SET LOCAL plan_cache_mode = force_custom_plan;
-        PERFORM holdfast.write_shipped(ids, shards, lines, units, ARRAY[s, s]) FROM unnest(shards) AS s GROUP BY s;
+        PERFORM holdfast.write_shipped(ids, shards, units, ARRAY[s, s]) FROM unnest(shards) AS s GROUP BY s;
     ELSE
-        PERFORM holdfast.write_shipped(ids, shards, lines, units, holdfast.span_of(shards));
+        PERFORM holdfast.write_shipped(ids, shards, units, holdfast.span_of(shards));
     END IF;
 END $$;
 
