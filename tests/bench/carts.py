@@ -90,10 +90,12 @@ class Holdfast:
 class Rival:
     def __init__(self, postgres: PrivatePostgres, postgres_pid: int, skus: int, by_units: bool) -> None:
         self.url = postgres.database("by_units" if by_units else "by_skus")
+        self.tuned_url = (f"{self.url} options="
+                          "'-c enable_seqscan=off -c enable_bitmapscan=off -c plan_cache_mode=force_generic_plan'")
         self.pid, self.by_units = postgres_pid, by_units
         self.clients: dict[Carts, int] = {}
         psql(self.url, (HERE / "carts.sql").read_text())
-        psql(self.url, f"INSERT INTO stock SELECT generate_series(0, {skus}), 1000000000")
+        psql(self.url, f"INSERT INTO stock SELECT generate_series(0, {skus}), 1000000000, 1000000000")
 
     def replenish(self, carts: Carts, seconds: int) -> None:
         """This is not timed, although a shop would have to do it while it sells."""
@@ -114,10 +116,9 @@ class Rival:
         script = (f"\\set lines random({carts.lines_min}, {carts.lines_max})\n"
                   f"SELECT reserve({self.by_units}, {carts.skus}, :lines, {int(carts.hot)}) AS placed \\gset\n"
                   "SELECT confirm(:placed);\n")
-        url = self.url + " options='-c enable_seqscan=off -c enable_bitmapscan=off -c plan_cache_mode=force_generic_plan'"
         paid_before, used_before = self.count_paid(), peers.used_s(self.pid)
-        report = peers.output(program("pgbench"), "-n", "-M", "prepared", "-c", clients, "-T", seconds, "-f", "-", url,
-                              input=script)
+        report = peers.output(program("pgbench"), "-n", "-M", "prepared", "-c", clients, "-T", seconds, "-f", "-",
+                              self.tuned_url, input=script)
         used_us = (peers.used_s(self.pid) - used_before) * 1e6
         count, *rates = map(float, re.findall(r"(?:actually processed:|tps =) ([\d.]+)", report))
         if count == 0:  # A busy machine has spent all the time on connecting.

@@ -1,15 +1,17 @@
 #!/usr/bin/env python3
-"""The CPU time of each step in an order's life, in the nodes, PostgreSQL and the relay.
+"""The CPU time of each step in an order's life, in the gateway, the nodes, PostgreSQL and the relay.
 
 Usage: tests/bench/steps.py BUILD [--count N] [--rounds N]
 
-BUILD can be that of another release. Three nodes write to a private PostgreSQL, and the relay delivers every event to nginx.
+BUILD can be that of another release, which may lack shipments.
+Three nodes write to a private PostgreSQL, and the relay delivers every event to nginx.
 After a warm-up, each round takes every step N times and then 10 N times, with 256 requests in flight. The tables keep growing.
 A step lasts until its events are delivered. Each response, the number of events of each type, and a final audit are checked.
 
-The result is the median of the rounds, in microseconds per step. "PostgreSQL" is the time of the nodes' sessions, and is also
-given as a multiple of an order's in the same round. "Rest" is the remainder of the server: the relay's sessions, autovacuum
-and the other background processes. Transactions and idle processes have fixed costs, so a slower load costs more per step.
+The result is the median of the rounds, in microseconds per step. "PostgreSQL" is the time of the nodes' sessions. "Rest"
+is the remainder of the server: the relay's sessions, autovacuum and the other background processes. The last columns are
+multiples of an order's time in the same round. Transactions and idle processes have fixed costs, so a slower load costs more per
+step.
 """
 import argparse
 import collections
@@ -60,6 +62,7 @@ class System:
         self.cluster, self.stage, self.url, self.relay = cluster, cluster.stage, url, relay
         self.postmaster = int(pathlib.Path(server.dir, "data/postmaster.pid").read_text(encoding="utf-8").split()[0])
         self.numbers = itertools.count()
+        self.has_shipments = cluster.ctl_succeeds("cluster", "format", "raise", "--to", 9, "--yes")
 
     def _encode(self, request: Request) -> bytes:
         method, path, body, who = request
@@ -104,7 +107,7 @@ class System:
 
     def sample(self) -> dict[int, float]:
         """The CPU time of each process. That of the postmaster includes its children that have ended."""
-        pids = [self.postmaster, *children(self.postmaster), self.relay.child.pid, *self._node_pids()]
+        pids = [self.postmaster, *children(self.postmaster), self.relay.child.pid, self.stage.gateway.pid, *self._node_pids()]
         used = {pid: cpu_s(pid) for pid in pids}
         used[self.postmaster] += used_ticks(self.postmaster)[1] / os.sysconf("SC_CLK_TCK")
         return used
@@ -121,7 +124,8 @@ class System:
         after[auditor] = cpu_s(auditor)
         us = {pid: (after.get(pid, 0) - before.get(pid, 0)) * 1e6 / count for pid in before | after}
         sessions = psql(self.url, "SELECT pid FROM pg_stat_activity WHERE application_name LIKE 'holdfast %'").split()
-        cost = {"Nodes": sum(us[pid] for pid in self._node_pids()), "Relay": us[self.relay.child.pid],
+        cost = {"Gateway": us[self.stage.gateway.pid], "Nodes": sum(us[pid] for pid in self._node_pids()),
+                "Relay": us[self.relay.child.pid],
                 "PostgreSQL": sum(us.get(int(pid), 0) for pid in sessions)}
         return {**cost, "Rest": sum(us.values()) - sum(cost.values())}
 
@@ -132,6 +136,10 @@ class System:
 def check(what: str, found: object, expected: object) -> None:
     if found != expected:
         raise Wrong(f"{what}: {expected} was expected, not {found}")
+
+
+def change(orders: Sequence[str], action: str, body: object = None) -> list[Request]:
+    return [("POST", f"/v1/orders/{order}/{action}", body, "shop") for order in orders]
 
 
 def median(costs: Sequence[Cost]) -> Cost:
@@ -187,9 +195,6 @@ class Turn:
                    state="waiting")
 
     def in_memory(self) -> None:
-        def change(orders: Sequence[str], action: str, body: object = None) -> list[Request]:
-            return [("POST", f"/v1/orders/{order}/{action}", body, "shop") for order in orders]
-
         sale = self._sale()
         self._step("cancellation", change(self._place(sale), "cancel"), ["order.cancelled"], status="cancelled")
         self._step("exchange", change(self._buy(sale), "exchange", {"lines": lines(B=1)}),
@@ -198,6 +203,8 @@ class Turn:
         reports = [event("refunded", f"pay-{order}", order_id=order, reason="chargeback", refunded_amount=PRICE)
                    for order in self._buy(sale)]
         self._step("chargeback", reports, ["order.refunded", "stock.changed"], status="refunded")
+        if self.system.has_shipments:
+            self._step("shipment", change(self._buy(sale), "ship", {}), ["order.shipped"], remaining=0)
 
     def clearing(self) -> None:
         """`sale clear` refunds all orders of a rehearsal at once."""
@@ -223,17 +230,35 @@ class Turn:
     def _orders_in_memory(self) -> int:
         return int(self.system.cluster.wait("a leader", lambda: self.system.cluster.leader_status()[1])["orders"])
 
+    def _wait_archived(self, others: int) -> None:
+        self.system.cluster.wait("the orders have left memory", lambda: self._orders_in_memory() <= others, PATIENCE_S)
+
+    def _buy_and_close(self) -> list[str]:
+        sale = self._sale()
+        orders = self._buy(sale)
+        self.system.cluster.ctl("sale", "close", sale, "--yes")
+        self.system.cluster.ctl("sale", "put", sale, "--closes", "now")  # The retention begins at the closing time.
+        return orders
+
+    def _archived_step(self, name: str, requests: Sequence[Request], event_type: str, others: int, **expected: object) -> None:
+        self._wait_archived(others)
+        recalls = self.system.recalls()
+        self._step(f"archived {name}", requests, [event_type], **expected)
+        check("every order was recalled", self.system.recalls() - recalls >= self.count, True)
+        self._wait_archived(others)
+
     def after_the_sale(self) -> None:
         others, orders, open_s = self._orders_in_memory(), [], 3 + self.count / 1000
         while not orders:
             orders = self._expire(open_s)
             open_s *= 2
-            self.system.cluster.wait("the orders have left memory", lambda: self._orders_in_memory() <= others, PATIENCE_S)
-        recalls = self.system.recalls()
-        self._step("archived change", [("PATCH", f"/v1/orders/{order}", {"note": "called"}, "shop") for order in orders],
-                   ["order.updated"], note="called")
-        check("every order was recalled", self.system.recalls() - recalls >= self.count, True)
-        self.system.cluster.wait("they have left again", lambda: self._orders_in_memory() <= others, PATIENCE_S)
+            self._wait_archived(others)
+        notes = [("PATCH", f"/v1/orders/{order}", {"note": "called"}, "shop") for order in orders]
+        self._archived_step("change", notes, "order.updated", others, note="called")
+        refunds = change(self._buy_and_close(), "refund", {"restock": True})
+        self._archived_step("refund", refunds, "order.refunded", others, status="refunded")
+        if self.system.has_shipments:
+            self._archived_step("shipment", change(self._buy_and_close(), "ship", {}), "order.shipped", others, remaining=0)
 
     def run(self) -> dict[str, Cost]:
         self.before_ordering()
@@ -258,12 +283,15 @@ def running(build: pathlib.Path) -> Iterator[System]:
 
 
 def report(count: int, turns: Sequence[dict[str, Cost]]) -> None:
-    print(f"{f'{count} times':16}", *(f"{column:>10}" for column in turns[0]["order"]), " PostgreSQL in orders")
+    def in_orders(step: str, columns: Sequence[str]) -> str:
+        multiples = [sum(turn[step][c] for c in columns) / sum(turn["order"][c] for c in columns) for turn in turns]
+        return f"{statistics.median(multiples):.1f} ({min(multiples):.1f}-{max(multiples):.1f})"
+
+    compared = {"Nodes": ["Nodes"], "PostgreSQL": ["PostgreSQL"], "All": list(turns[0]["order"])}
+    print(f"{f'{count} times':18}", *(f"{column:>10}" for column in turns[0]["order"]), *(f"{name:>17}" for name in compared))
     for step in turns[0]:
-        medians = median([turn[step] for turn in turns]).values()
-        multiples = [turn[step]["PostgreSQL"] / turn["order"]["PostgreSQL"] for turn in turns]
-        print(f"{step:16}", *(f"{us:10.0f}" for us in medians),
-              f"{statistics.median(multiples):6.1f} ({min(multiples):.1f}-{max(multiples):.1f})", flush=True)
+        print(f"{step:18}", *(f"{us:10.0f}" for us in median([turn[step] for turn in turns]).values()),
+              *(f"{in_orders(step, columns):>17}" for columns in compared.values()), flush=True)
 
 
 def main() -> None:
