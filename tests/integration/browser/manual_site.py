@@ -115,7 +115,7 @@ def test_keyboard_skips_to_the_menu(driver, site):
     driver.get(f"{site}/guides/kits.html")
     resize(driver, 1440, "light")
     ActionChains(driver).send_keys(Keys.TAB * 3, Keys.ENTER, Keys.TAB).perform()
-    assert driver.switch_to.active_element.text == "Get started"
+    assert driver.switch_to.active_element.text == "Start here"
 
 
 def test_tables_fit_a_phone(driver, site):
