@@ -100,7 +100,7 @@ export interface paths {
          *
          *     The response can be cached for one second (`Cache-Control: public, max-age=1, stale-while-revalidate=5`). It cannot be
          *     cached with an API key or `?consistency=strong`. Before you put a cache in front of the gateway, read the
-         *     rules for a CDN (docs/guides/sale-page.md): the paths below a sale are private. The header
+         *     rules for a CDN (docs/reference/sale-page.md): the paths below a sale are private. The header
          *     `Holdfast-Time` is the cluster time at which the response was created.
          *
          *     When a sale is requested 20 times in half a second, the gateway starts to serve it from its own cache. It refreshes this
@@ -210,7 +210,7 @@ export interface paths {
          *     - After the buyer has acted, when the page gets the focus, and every five minutes.
          *
          *     The public sale does not show what your back end does for one buyer, so `watch.until` is only
-         *     seconds away while few buyers wait (docs/guides/sale-page.md).
+         *     seconds away while few buyers wait (docs/reference/sale-page.md).
          *
          *     A buyer sees a new order immediately on the gateway that placed it. On another gateway, pass
          *     `?min_index=` (docs/reference/http-api.md). The figures in `sale` include the `order` in the same response and
