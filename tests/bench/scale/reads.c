@@ -132,6 +132,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(read_audit_log, engine_read_audit_log(e, 0, out.audits, PAGE)) \
     VALUE(read_audit_log_after, engine_read_audit_log_after(e, 0, out.audits, PAGE)) \
     VOID(scan_orders, engine_scan_orders(e, &a->filter, &cursor, out.ids, &counted, PAGE)) \
+    VOID(prefetch_skus, engine_prefetch_skus(e, &a->id, 1)) \
     VOID(get_stats, engine_get_stats(e, &out.stats)) \
     VOID(get_limits, engine_get_limits(e, &out.limits)) \
     VOID(get_room, engine_get_room(e, &out.limits)) \
