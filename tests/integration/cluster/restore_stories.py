@@ -87,6 +87,41 @@ def test_a_write_off_that_postgres_lacks_adds_no_unit() -> None:
         assert shop.figures("mug", "available", "on_hand") == (0, 7)
 
 
+def test_a_lost_order_withholds_no_unit_whose_ledger_entry_postgres_lacks() -> None:
+    for kind in "refund", "write_off":
+        with open_shop() as shop:
+            shop.sell(hat=1)
+            shop.save()
+            order = shop.sell(mug=8)
+            if kind == "write_off":
+                shop.ctl("sku", "write-off", "mug", 1, "--reason", "broken")
+            shop.ctl("order", "refund", order, "--line", "mug=1")
+            shop.sell(hat=1)
+            shop.wait_for_database()
+            shop.server.sql(f"DELETE FROM holdfast.outbox WHERE type = 'stock.changed' AND payload ->> 'kind' = '{kind}'", shop.url)
+            losses = shop.restore()
+            assert [(row["id"], row["details"]) for row in losses if "count_stock" in row["tasks"]] == [("mug", {"units": 1})]
+            shop.apply(losses)
+            shop.apply(losses, "--release", order)
+            assert shop.figures("mug", "available", "on_hand") == (7, 7), kind
+
+
+def test_a_gap_after_the_refund_changes_no_stock() -> None:
+    with open_shop() as shop:
+        order = shop.sell(mug=8)
+        shop.save()
+        shop.ctl("sku", "write-off", "mug", 1, "--reason", "broken")
+        shop.ctl("order", "refund", order, "--line", "mug=1")
+        shop.ctl("sku", "adjust", "hat", 1, "--reason", "gone")
+        shop.ctl("order", "refund", order, "--amount", 10)
+        shop.wait_for_database()
+        shop.server.sql("DELETE FROM holdfast.outbox WHERE payload ->> 'reason' = 'gone'", shop.url)
+        losses = shop.restore()
+        assert not any("count_stock" in row["tasks"] for row in losses)
+        shop.apply(losses)
+        assert shop.figures("mug", "on_hand", "missing") == (7, 0)
+
+
 if __name__ == "__main__":
     require_postgres()
     harness.run_tests(globals())

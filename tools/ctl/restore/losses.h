@@ -5,9 +5,9 @@
  * that time, into a list. They repeat at once whatever keeps a unit from being sold twice, and whatever takes access
  * away. Everything else gets steps, which a person runs with `cluster apply-losses` (apply.h) or as a shell command.
  *
- *     losses_read → losses_settle_access → losses_read_parts → losses_settle_imports → losses_settle_orders
- *       → losses_settle_entries → losses_list_exchanges → losses_settle_stock → losses_list_changes → losses_list_strays
- *       → losses_link_rows → losses_check_repeated → losses_print
+ *     losses_read → losses_settle_access → losses_read_parts → losses_write_off_uncertain → losses_settle_imports
+ *       → losses_settle_orders → losses_settle_entries → losses_list_exchanges → losses_settle_stock → losses_list_changes
+ *       → losses_list_strays → losses_link_rows → losses_check_repeated → losses_print
  *
  * Every command that they send or list has an idempotency key that follows from the losses, so all of it can be repeated.
  * Every fact in a row's description or command also has a field: docs/reference/loss-fields.md. */
@@ -269,6 +269,8 @@ json_t *losses_count_unrestocked(const struct losses *l, const json_t *event);
 /* Adds factor × the missing units that the order's lost refunds and exchanges have cancelled, if losses_is_booked. */
 void losses_count_cancelled(const struct losses *l, json_t *counts, const char *order,
                             int64_t factor);
+/* Adds those that follow a gap in the events to l->written_off instead, and lists their SKUs. Call it before orders are settled. */
+void losses_write_off_uncertain(struct losses *l);
 /* Adds those of all restored orders to l->units. */
 void losses_book_cancelled(struct losses *l);
 

@@ -5,7 +5,7 @@
  * (command.is_booked). The units that cancelled missing ones count as a lost delivery, as restocked units do.
  *
  * Failure mode: only the lack of a ledger entry shows that a unit was missing. PostgreSQL can lack that entry, or the write-off that
- * made the unit missing. So after the first gap in the events, the units count as written off, and too few may be on sale. */
+ * made the unit missing. So after the first gap in the events, the units count as written off, and the list asks for a count. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -81,15 +81,13 @@ void losses_count_cancelled(const struct losses *l, json_t *counts, const char *
                             int64_t factor)
 {
     const json_t *events = json_object_get(l->orders, order);
-    bool is_known = losses_is_booked(l, losses_last_event(l, order));
+    if (!losses_is_booked(l, losses_last_event(l, order))) {
+        return;
+    }
     json_t *given = json_object(), *value;
     const char *sku;
-    for (size_t i = 0; is_known && i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-        json_t *units = losses_count_unrestocked(l, event);
-        /* The events of a second history have their own sequence numbers. */
-        is_known = json_object_get(event, "is_stray") == NULL &&
-                   losses_number(event, "sequence") <= l->sequences.complete_through;
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        json_t *units = losses_count_unrestocked(l, json_array_get(events, i));
         json_object_foreach(units, sku, value)
         {
             losses_count(given, sku, json_integer_value(value));
@@ -100,11 +98,58 @@ void losses_count_cancelled(const struct losses *l, json_t *counts, const char *
     {
         int64_t units =
             json_integer_value(value) - losses_number(json_object_get(l->written_off, order), sku);
-        if (is_known && units > 0) {
+        if (units > 0) {
             losses_count(counts, sku, factor * units);
         }
     }
     json_decref(given);
+}
+
+static bool has_unrestocked_after_gap(const struct losses *l, const json_t *events)
+{
+    bool found = false;
+    for (size_t i = 0; !found && i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        /* The events of a second history have their own sequence numbers. */
+        if (json_object_get(event, "is_stray") != NULL ||
+            losses_number(event, "sequence") > l->sequences.complete_through) {
+            json_t *units = losses_count_unrestocked(l, event);
+            found = json_object_size(units) > 0;
+            json_decref(units);
+        }
+    }
+    return found;
+}
+
+void losses_write_off_uncertain(struct losses *l)
+{
+    json_t *uncertain = json_object(), *events, *value;
+    const char *order, *sku;
+    json_object_foreach(l->orders, order, events)
+    {
+        json_t *units = json_object();
+        if (has_unrestocked_after_gap(l, events)) {
+            losses_count_cancelled(l, units, order, 1);
+        }
+        json_object_foreach(units, sku, value)
+        {
+            losses_count(losses_object(l->written_off, order), sku, json_integer_value(value));
+            losses_count(uncertain, sku, json_integer_value(value));
+        }
+        json_decref(units);
+    }
+    json_object_foreach(uncertain, sku, value)
+    {
+        json_int_t units = json_integer_value(value);
+        json_t *row = losses_add(l, "stock", sku, LOSS_MANUAL,
+                                 "count this SKU after you have applied the list: its stock can be "
+                                 "up to %lld too low, because PostgreSQL does not show whether "
+                                 "refunded units were already missing",
+                                 units);
+        losses_set_change(row, "stock.uncertain", "{s:I}", "units", units);
+        losses_add_task(row, "count_stock");
+    }
+    json_decref(uncertain);
 }
 
 void losses_book_cancelled(struct losses *l)

@@ -45,6 +45,7 @@ static enum ctl_exit settle(struct losses *l)
     }
     /* The stock rows need the sums of the orders, but their commands come first: a refund that restocks nothing is taken
      * for that of a missing unit, as long as the SKU has one. Exchanges come last, because they may need a lost offer. */
+    losses_write_off_uncertain(l);
     json_t *sku_rows = take_rows(l);
     rv = losses_settle_imports(l);
     rv = rv == CTL_OK ? losses_settle_orders(l) : rv;
