@@ -83,14 +83,14 @@ export class HoldfastSync {
      */
     private checkCart: Step<boolean> = async (ctx, order, link) => {
         if (link.state !== "cart") return false
-        const { taken, refunded } = money(order)
-        if (!this.options.carts && taken > refunded) {
-            await this.notes.addOnce(ctx, order, "A payment does not cover the cart. Refund it unless the rest is paid.")
-        }
         const { refusal, retryAtMs } = this.options.carts ? await this.repayments.checkUnplaced(ctx, order, link.reservation?.sale_id) : {}
         if (link.reservationId && (refusal || order.state === "Cancelled")) {
             await this.holdfast.call("cancelOrder", { path: { order: link.reservationId } })
                 .catch(ignore("ORDER_NOT_CANCELLABLE", "NOT_FOUND"))
+        }
+        const { taken, refunded } = money(order)
+        if (!this.options.carts && taken > refunded) {
+            await this.notes.addOnce(ctx, order, "A payment does not cover the cart. Refund it unless the rest is paid.")
         }
         if (refusal) await this.db.getRepository(ctx, HoldfastLink).update(link.id, { state: "refused", refusal })
         return this.pauseUntil(ctx, link, retryAtMs)

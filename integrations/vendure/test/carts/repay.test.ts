@@ -194,6 +194,17 @@ test("with carts, a drop's cart that is paid in part is repaid after the payment
     await expectSku(drop.variant, { available: 1, reserved: 0 })
 })
 
+test("with carts, a drop's cart that is paid in part and has no reservation is repaid at once", async () => {
+    const [drop, buyer] = [await sharedDrop(1), await Buyer.register()]
+    await change(buyer, `addItemToOrder(productVariantId: ${drop.variant}, quantity: 1)`)
+    assert.equal(await buyer.proceed(), "HOLDFAST_NO_RESERVATION")
+    const intent = await buyer.openStripe()
+    await change(buyer, `addItemToOrder(productVariantId: ${await stocked(1)}, quantity: 1)`)
+    await buyer.payAtStripe(intent)
+    assert.equal(await new Purchase(buyer.id).outcome(), "Cancelled Refunded")
+    assert.equal(intent.refunds.length, 1)
+})
+
 test("a drop's cart that waits for its refund adds nothing to the shared stock", async () => {
     const drop = await sharedDrop(1)
     const buyer = await Buyer.atPayment(drop)
