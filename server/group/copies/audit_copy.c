@@ -3,7 +3,7 @@
  *
  * A file of changes could fill the ring faster than it is copied. The leader therefore answers
  * BUSY to a frame with several commands of one author while half of the ring is waiting and the
- * copy advances. Single commands never wait. */
+ * copy advances. Concurrent HTTP requests of one author share such a frame. A frame with one command never waits. */
 #include "server/group/copies/audit_copy.h"
 
 #include <stdlib.h>
