@@ -8,6 +8,7 @@
 
 static struct shelf_figures figures_of_part(const struct engine *e, uint32_t part)
 {
+    CHECK(!sku_has_parts(e, part));
     const struct sku_shelf *shelf = sku_shelf_at(e, part);
     const struct scalars *all = scalars_at(e, 0);
     return (struct shelf_figures){
@@ -47,6 +48,7 @@ void shelf_note_move(struct engine *e, uint32_t sku)
     }
     for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
         struct sku_shelf *shelf = sku_shelf_edit(e, sku_part(e, sku, i).sku);
+        CHECK(shelf->moved_index <= e->root->index);
         shelf->moved_index = e->root->index;
         shelf->moved_ms = e->root->time_ms;
     }

@@ -76,6 +76,7 @@ static enum result plan_shipment(const struct engine *e, const struct command *c
     s->count = order_lines_left(e, slot, s->movable);
     s->total = 0;
     for (uint32_t i = 0; i < s->count; i++) {
+        CHECK(shipped[i] <= s->movable[i].quantity);
         uint32_t unshipped = s->movable[i].quantity - shipped[i];
         s->movable[i].quantity = c->kind == COMMAND_ORDER_SHIP ? unshipped : shipped[i];
         s->units[i] = c->order_ship.lines_count == 0 ? s->movable[i].quantity : 0;
@@ -150,6 +151,8 @@ enum result order_ship(struct engine *e, const struct command *c, struct reply *
     }
 
     /* Must succeed from here. */
+    CHECK(s.total > 0);
+    int64_t unshipped = count_unshipped(e, slot);
     if (c->order_ship.is_import) {
         shipments_note_import(e);
     }
@@ -163,6 +166,7 @@ enum result order_ship(struct engine *e, const struct command *c, struct reply *
     order_reply(order_at(e, slot), r);
     r->moved_units = s.total;
     r->unshipped_units = count_unshipped(e, slot);
+    CHECK(r->unshipped_units == unshipped + (c->kind == COMMAND_ORDER_SHIP ? -s.total : s.total));
     return RESULT_OK;
 }
 
@@ -196,6 +200,8 @@ enum result shipped_import(struct engine *e, const struct command *c, struct rep
     (void)event_add(e, EVENT_STOCK_SHIPMENT_IMPORTED,
                     shard_of_user(c->shipped_import.sku, e->root->shards));
     event_stock_describe(e, sku)->change = units;
+    CHECK(shelf_figures_of(e, sku).on_hand >= 0);
+    CHECK(sku_shelf_at(e, sku)->shipped_retired <= sku_at(e, sku)->sold_retired);
     r->moved_units = units;
     return RESULT_OK;
 }

@@ -73,6 +73,7 @@ int64_t order_units_uncovered(const struct engine *e, uint32_t slot)
     uint32_t count = order_lines(e, order_at(e, slot), lines);
     order_get_shipped(e, slot, units); /* A free order can ship before it is confirmed. */
     for (uint32_t i = 0; i < count; i++) {
+        CHECK(units[i] <= lines[i].quantity);
         units[i] = lines[i].quantity - units[i];
     }
     count_incomplete(e, order_sale(e, slot), count_uncovered, lines, units, count, uncovered);
