@@ -1,6 +1,5 @@
 """A configuration directory with all five services on free ports, and `holdfastctl serve` running on it."""
 import contextlib
-import json
 import os
 import re
 import subprocess
@@ -9,6 +8,7 @@ import urllib.request
 import uuid
 
 import programs
+from holdfastctl import Holdfastctl
 from link_keys import LinkKeys
 from processes import free_port, start_time, wait_until
 
@@ -55,10 +55,8 @@ class Host:
         programs.write_whole(self.folder / FILES[service], "".join(f"{k} = {v}\n" for k, v in self.settings[service].items()))
 
     def ctl(self, *words):
-        done = subprocess.run([self.program, *map(str, words), "--endpoints", self.endpoint, "--cluster-key-file",
-                               self.keys.admin(), "--timeout", "60s", "-o", "json"], capture_output=True, text=True, timeout=120)
-        assert done.returncode == 0, (words, done.stderr)
-        return json.loads(done.stdout or "null")
+        return Holdfastctl(self.program).ctl_json(*words, "--endpoints", self.endpoint, "--cluster-key-file", self.keys.admin(),
+                                                  "--timeout", "60s")
 
     def get(self, service, path="/readyz"):
         """Whether the gateway answers with 200."""

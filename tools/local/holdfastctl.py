@@ -37,13 +37,13 @@ class Holdfastctl:
 
     def ctl(self, *arguments: object, status: int | None = OK, says: str | tuple[str, ...] = (),
             stdin: str | None = None, environment: Mapping[str, str] | None = None,
-            timeout: float | None = None) -> subprocess.CompletedProcess[str]:
+            timeout: float | None = None, cwd: str | pathlib.Path | None = None) -> subprocess.CompletedProcess[str]:
         """Returns the finished process.
 
         status: the expected exit status; None accepts any. says: a text, or several, that standard error must
         contain. environment: further variables."""
         words = [str(argument) for argument in arguments]
-        done = subprocess.run([str(self.holdfastctl), *words], capture_output=True, text=True, check=False,
+        done = subprocess.run([str(self.holdfastctl), *words], capture_output=True, text=True, check=False, cwd=cwd,
                               input=stdin, stdin=subprocess.DEVNULL if stdin is None else None,
                               env={**self.ctl_environment(), **(environment or {})}, timeout=timeout or self.ctl_timeout_s,
                               start_new_session=True)  # Linux shares CPU time by session, and this one may be busy.

@@ -3,35 +3,29 @@
     test_later_sale.py GATEWAY FAKE_NODE HOLDFASTCTL
 """
 import pathlib
-import subprocess
 import sys
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[3] / "tools" / name) for name in ("chaos", "local")]
 from gateway_harness import Stage  # noqa: E402
+from holdfastctl import REFUSED, Holdfastctl  # noqa: E402
 
-REFUSED = 4
 ADMIN = {"who": "admin", "listener": "admin"}
 
 
 def check(stage, holdfastctl):
-    def ctl(*words):
-        return subprocess.run([holdfastctl, "sale", *words], capture_output=True, text=True, check=False, timeout=60,
-                              env={"HOLDFAST_ENDPOINTS": f"127.0.0.1:{stage.node_port}",
-                                   "HOLDFAST_CLUSTER_KEY_FILE": stage.link_keys.admin()})
-
+    cli = Holdfastctl(holdfastctl, HOLDFAST_ENDPOINTS=f"127.0.0.1:{stage.node_port}",
+                      HOLDFAST_CLUSTER_KEY_FILE=stage.link_keys.admin())
     stage.put_sku("A", 1)
     for sale in ("sale", "offer"):
         path = f"/v1/sales/{sale}"
         stage.put_sale(sale, ["A"])
-        done = ctl("put", sale, "--title", "known")
-        assert done.returncode == 0, done
+        cli.ctl("sale", "put", sale, "--title", "known")
         stage.expect(200, "PATCH", path, {"title": f"later {sale}"}, **ADMIN)
         for method, rest, body in (("PATCH", "", {"title": "new"}), ("PATCH", "/offers/A", {"unit_price": 1}),
                                    ("POST", "/reopen", {})):
             assert "later release" in stage.expect(501, method, path + rest, body, **ADMIN).json["detail"]
         for words in (("put", sale, "--title", "new"), ("reopen", sale, "--closes", "+9h")):
-            done = ctl(*words)
-            assert done.returncode == REFUSED and "later release" in done.stderr, done
+            cli.ctl("sale", *words, status=REFUSED, says="later release")
         whole = stage.expect(200, "GET", path + "?consistency=strong", **ADMIN).json
         assert whole["version"] == 3, whole
         stage.expect(200, "PUT", path, {**whole, "title": "replaced"}, headers={"If-Match": "*"}, **ADMIN)

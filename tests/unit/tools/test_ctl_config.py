@@ -10,12 +10,14 @@ import tempfile
 import unittest
 
 sys.path.append(os.path.join(os.path.dirname(__file__), "../../support"))
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../../tools/local"))
+from holdfastctl import Holdfastctl, clean_environment  # noqa: E402
 from terminal import Terminal  # noqa: E402
 
 CTL = os.path.abspath(sys.argv.pop(1))
 OK, FAILURE, USAGE = range(3)
 PASSPHRASE = "correct horse battery"
-ENVIRONMENT = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "PG"))}
+ENVIRONMENT = clean_environment()
 REFERENCED = ("root key", "pgpass", "ca.pem", "relay.url", "relay.pgpass", "servers", "b.key", "words/de.json",
               "tls.pem", "tls.key")
 # Release 0.4.0 exported these files of /srv/shop as OLD_EXPORT. The content of each is its name, unless it is an identity.
@@ -83,10 +85,8 @@ data-dir = {other}/none
     @classmethod
     def ctl(cls, status, *words, says="", passphrase=None):
         """Returns the result for each path."""
-        done = subprocess.run([CTL, "config", *words, "--passphrase-file", passphrase or cls.passphrase, "-o", "json"],
-                              capture_output=True, text=True, env=ENVIRONMENT, cwd=cls.base,
-                              stdin=subprocess.DEVNULL, check=False)
-        assert done.returncode == status and says in done.stderr, done
+        done = Holdfastctl(CTL).ctl("config", *words, "--passphrase-file", passphrase or cls.passphrase, "-o", "json",
+                                    status=status, says=says, cwd=cls.base)
         return {row["path"]: row["result"] for row in json.loads(done.stdout or "[]")}
 
     def setUp(self):

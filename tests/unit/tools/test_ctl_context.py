@@ -6,13 +6,15 @@ Usage: test_ctl_context.py HOLDFASTCTL
 import concurrent.futures
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import unittest
 
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../../tools/local"))
+from holdfastctl import FAILURE, OK, REFUSED, UNREACHABLE, USAGE, Holdfastctl  # noqa: E402
+
 CTL = os.path.abspath(sys.argv.pop(1))
-OK, FAILURE, USAGE, UNREACHABLE, REFUSED = range(5)
+os.environ.pop("XDG_CONFIG_HOME", None)
 
 
 class Contexts(unittest.TestCase):
@@ -31,11 +33,7 @@ class Contexts(unittest.TestCase):
         return path
 
     def ctl(self, *arguments, status=OK, says="", **environment):
-        clean = {k: v for k, v in os.environ.items() if not k.startswith(("HOLDFAST_", "XDG_", "PG"))}
-        done = subprocess.run([CTL, *arguments], capture_output=True, text=True, timeout=60, cwd=self.home,
-                              env={**clean, "HOME": self.home, **environment}, stdin=subprocess.DEVNULL)
-        self.assertEqual(done.returncode, status, done)
-        self.assertIn(says, done.stderr)
+        done = Holdfastctl(CTL, HOME=self.home).ctl(*arguments, status=status, says=says, environment=environment, cwd=self.home)
         self.said = done.stderr
         self.assertNotIn("\x1b", done.stdout + done.stderr)
         return done.stdout

@@ -12,13 +12,16 @@ import sys
 import tempfile
 import unittest
 
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../../tools/local"))
+from holdfastctl import Holdfastctl  # noqa: E402
+
 CTL, ROOT = os.path.abspath(sys.argv[1]), sys.argv[2]
 
 ENVIRONMENT = {**os.environ, "PATH": os.path.dirname(CTL) + ":" + os.environ["PATH"]}
 
 
 def ctl(*arguments):
-    return subprocess.run([CTL, *arguments], capture_output=True, text=True, check=True, timeout=60).stdout
+    return Holdfastctl(CTL).ctl(*arguments).stdout
 
 
 class Completion(unittest.TestCase):
