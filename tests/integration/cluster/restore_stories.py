@@ -106,6 +106,24 @@ def test_a_lost_order_withholds_no_unit_whose_ledger_entry_postgres_lacks() -> N
             assert shop.figures("mug", "available", "on_hand") == (7, 7), kind
 
 
+def test_half_of_an_exchange_asks_for_a_count() -> None:
+    with open_shop() as shop:
+        shop.ctl("sale", "put", "drop", "--currency=EUR", "--opens=-1h", "--closes=+1d", "--offer=mug=100,max=8", "--offer=hat=100")
+        shop.save()
+        order = shop.ctl("order", "place", "drop", "--user", "ann", "--line", "mug=8")["order_id"]
+        shop.pay(order, 800)
+        shop.ctl("order", "exchange", order, "--line", "hat=1", "--no-restock")
+        shop.wait_for_database()
+        shop.server.sql("DELETE FROM holdfast.outbox WHERE type = 'order.exchange_placed' OR payload ->> 'kind' = 'refund'",
+                        shop.url)
+        losses = shop.restore()
+        assert [(row["id"], row["details"]) for row in losses if "count_stock" in row["tasks"]] == [("mug", {"units": 8})]
+        shop.apply(losses)
+        shop.ctl("sku", "count", "mug", "--on-hand", 0, "--reason", "count")
+        shop.apply(losses, "--release", order)
+        assert shop.figures("mug", "available", "on_hand", "missing") == (0, 0, 0)
+
+
 def test_a_gap_after_the_refund_changes_no_stock() -> None:
     with open_shop() as shop:
         order = shop.sell(mug=8)

@@ -121,6 +121,20 @@ static bool has_unrestocked_after_gap(const struct losses *l, const json_t *even
     return found;
 }
 
+/* Without the new order, nobody knows whether these units were passed on to it or written off. So they stay withheld. */
+static void count_half_exchanged(const struct losses *l, json_t *counts, const json_t *events)
+{
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        if (losses_is_type(event, "order.exchanged") && losses_is_booked(l, event) &&
+            !json_is_true(json_object_get(event, "restocked")) &&
+            losses_find_event(l, losses_text(event, "replaced_by"), "order.exchange_placed") ==
+                NULL) {
+            losses_count_lines(l, counts, event, "refunded_now", 1);
+        }
+    }
+}
+
 void losses_write_off_uncertain(struct losses *l)
 {
     json_t *uncertain = json_object(), *events, *value;
@@ -137,15 +151,16 @@ void losses_write_off_uncertain(struct losses *l)
             losses_count(uncertain, sku, json_integer_value(value));
         }
         json_decref(units);
+        count_half_exchanged(l, uncertain, events);
     }
     json_object_foreach(uncertain, sku, value)
     {
         json_int_t units = json_integer_value(value);
-        json_t *row = losses_add(l, "stock", sku, LOSS_MANUAL,
-                                 "count this SKU after you have applied the list: its stock can be "
-                                 "up to %lld too low, because PostgreSQL does not show whether "
-                                 "refunded units were already missing",
-                                 units);
+        json_t *row =
+            losses_add(l, "stock", sku, LOSS_MANUAL,
+                       "count this SKU after you have applied the list: its stock can be wrong by "
+                       "up to %lld, because PostgreSQL lacks events of a refund or an exchange",
+                       units);
         losses_set_change(row, "stock.uncertain", "{s:I}", "units", units);
         losses_add_task(row, "count_stock");
     }
