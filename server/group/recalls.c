@@ -55,7 +55,7 @@ struct recall {
 
 struct recalls {
     struct group *group;
-    uint32_t wanted;
+    uint32_t wanted, reading; /* the places in these states */
     /* The search for a free place begins here, so that a failure is remembered for as long as possible. */
     uint32_t next;
     struct recall_figures figures;
@@ -185,7 +185,7 @@ bool recalls_hold(struct recalls *r, const struct command *c)
 {
     static struct order_view view;
     uint64_t order = command_order(c);
-    if (order == 0) {
+    if (order == 0 || r->wanted + r->reading == 0) {
         return false;
     }
     const struct recall *x = place_of(r, order);
@@ -281,6 +281,7 @@ static void read_cb(void *ctx, struct archive_answer *answer)
 {
     struct recall *x = ctx;
     const struct group *g = x->owner->group;
+    x->owner->reading--;
     if (g->ended || g->role != REPLICA_LEADER || !g->ready) {
         x->state = RECALL_FREE;
     } else if (answer->outcome == ARCHIVE_AWAY) {
@@ -291,6 +292,7 @@ static void read_cb(void *ctx, struct archive_answer *answer)
         x->owner->figures.away_total++;
         fail_away(x);
     } else if (x->of_user && !user_totals_add(&x->totals, g->engine, answer)) {
+        x->owner->reading++;
         user_totals_read(&x->totals, g, read_cb, x);
     } else if (!x->of_user && answer->outcome == ARCHIVE_FOUND &&
                is_stranger(str_from(x->asker), answer->orders[0].user)) {
@@ -331,6 +333,7 @@ void recalls_turn(struct recalls *r)
             fail_away(x);
             continue;
         }
+        r->reading++;
         if (x->of_user) {
             user_totals_restart(&x->totals);
             user_totals_read(&x->totals, g, read_cb, x);

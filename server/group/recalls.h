@@ -32,7 +32,7 @@ void recalls_destroy(struct recalls *r); /* after the archive */
  * Called while a batch is being applied. */
 Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *work,
                                 struct reply *reply);
-/* The command would be answered RESULT_ARCHIVED, because its order is still being read or must wait for another one: BUSY, and
+/* The command would be answered RESULT_ARCHIVED, because its order is still being read or must wait for another read: BUSY, and
  * nothing goes into the log. */
 bool recalls_hold(struct recalls *r, const struct command *c);
 /* Asks for the orders that are wanted. */
