@@ -212,12 +212,6 @@ def conditions(results: Results) -> str:
 
 
 def headline(results: Results) -> str:
-    def row(title: str, part: str, other: str, shown: Callable[[Sequence[Run]], str], of: Callable[[Run], float]) -> list[str]:
-        ours, theirs = results["parts"][part]["holdfast"], results["parts"][part][other]
-        return [title, shown(ours), shown(theirs), ratio_with_interval(ours, theirs, of)]
-
-    return table(("", "holdfast", RIVAL, "Median ratio of the rounds (95% confidence interval)"), [
-        row("Orders per second", "multiplexed", "rival", rate, itemgetter("rate")),
-        row("p99 at that rate", "multiplexed", "rival", p99, itemgetter("p99_ms")),
-        row("CPU time per order at that rate", "multiplexed", "rival", total, cpu),
-        row("CPU time per buyer, against nginx alone sending the same bytes", "buyer", "nginx", total, cpu)])
+    ours, theirs = (results["parts"]["multiplexed"][system] for system in ("holdfast", "rival"))
+    rows = {"Orders per second": rate, "p99 latency at that rate": p99, "CPU time per order": total}
+    return table(("", "holdfast", RIVAL), [[title, shown(ours), shown(theirs)] for title, shown in rows.items()])

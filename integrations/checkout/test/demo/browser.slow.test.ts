@@ -13,7 +13,7 @@ const { MANUAL_IMAGES } = process.env
 const NARROW = { width: 360, height: 776 }
 const SHORT = { width: 360, height: 380 }
 /** The README sets the width of its pictures, so they can have twice the resolution. */
-const IN_README = ["sale-page", "owner-sold-out"]
+const IN_README = ["sale-page"]
 const VISITOR = "ada@mail.example"
 const complaints: string[] = []
 let demo: Demo, browser: Browser, page: Page
@@ -41,14 +41,14 @@ async function check(name: string, heading: string | RegExp): Promise<void> {
 }
 
 /** The picture shows the page without the demo's bar, from its top or from the element `from`. */
-async function showInManual(name: string, size = NARROW, from = "html"): Promise<void> {
+async function showInManual(name: string, size = NARROW): Promise<void> {
     if (!MANUAL_IMAGES) return
     const showBar = (shown: boolean) => page.evaluate(`{
         const bar = document.getElementById("demo-bar")
         bar.hidden = bar.querySelector("link").sheet.disabled = ${!shown} }`)
     await page.setViewportSize(size)
     await showBar(false)
-    await page.evaluate(`scrollBy(0, document.querySelector("${from}").getBoundingClientRect().top - 12)`)
+    await page.evaluate("scrollTo(0, 0)")
     const scale = IN_README.includes(name) ? "device" : "css"
     await page.screenshot({ path: `${MANUAL_IMAGES}/${name}.png`, scale, caret: "initial", animations: "disabled" })
     await showBar(true)
@@ -106,7 +106,6 @@ test("the owner publishes a drop, and a crowd buys it", async () => {
     await page.waitForURL("**/shop/staff/drops/*")
     await until("the figures", () => page.reload().then(() => page.getByRole("row", { name: "Total 80 0 0" }).isVisible()))
     await check("owner", "Winter Sweater")
-    await showInManual("owner-sold-out", NARROW, "section")
     await follow("Guide")
     await page.locator(".done").nth(3).waitFor()
 })
