@@ -98,7 +98,8 @@ def test_a_lost_order_withholds_no_unit_whose_ledger_entry_postgres_lacks() -> N
             shop.ctl("order", "refund", order, "--line", "mug=1")
             shop.sell(hat=1)
             shop.wait_for_database()
-            shop.server.sql(f"DELETE FROM holdfast.outbox WHERE type = 'stock.changed' AND payload ->> 'kind' = '{kind}'", shop.url)
+            shop.server.sql(f"DELETE FROM holdfast.outbox WHERE type = 'stock.changed' AND payload ->> 'kind' = '{kind}'",
+                            shop.url)
             losses = shop.restore()
             assert [(row["id"], row["details"]) for row in losses if "count_stock" in row["tasks"]] == [("mug", {"units": 1})]
             shop.apply(losses)
@@ -108,7 +109,8 @@ def test_a_lost_order_withholds_no_unit_whose_ledger_entry_postgres_lacks() -> N
 
 def test_half_of_an_exchange_asks_for_a_count() -> None:
     with open_shop() as shop:
-        shop.ctl("sale", "put", "drop", "--currency=EUR", "--opens=-1h", "--closes=+1d", "--offer=mug=100,max=8", "--offer=hat=100")
+        shop.ctl("sale", "put", "drop", "--currency=EUR", "--opens=-1h", "--closes=+1d",
+                 "--offer=mug=100,max=8", "--offer=hat=100")
         shop.save()
         order = shop.ctl("order", "place", "drop", "--user", "ann", "--line", "mug=8")["order_id"]
         shop.pay(order, 800)
