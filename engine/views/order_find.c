@@ -263,20 +263,24 @@ enum fresh_orders engine_find_fresh_orders(const struct engine *e, const struct 
     return FRESH_ALL;
 }
 
+/* Newer orders tend to have higher slots. Beginning there fills the page early, and most other orders fail on their ID alone. */
 void engine_scan_orders(const struct engine *e, const struct order_filter *f, uint64_t *cursor,
                         uint64_t *ids, size_t *count, size_t max)
 {
     struct wanted w = look_up(e, f);
     uint64_t used = w.none ? 0 : order_used(e);
-    uint64_t end = *cursor + ORDERS_LOOKED_MAX < used ? *cursor + ORDERS_LOOKED_MAX : used;
-    for (uint64_t slot = *cursor + 1; slot <= end; slot++) {
+    uint64_t first = *cursor != 0 && *cursor < used ? *cursor : used;
+    uint64_t end = first > ORDERS_LOOKED_MAX ? first - ORDERS_LOOKED_MAX : 0;
+    uint64_t before = f->before != 0 ? f->before : UINT64_MAX;
+    for (uint64_t slot = first; slot > end; slot--) {
         uint64_t id = order_at(e, (uint32_t)slot)->id;
         bool is_full = *count == max;
-        if (id != 0 && (!is_full || id > ids[0]) && is_wanted(e, &w, (uint32_t)slot)) {
+        if (id != 0 && id < before && (!is_full || id > ids[0]) &&
+            is_wanted(e, &w, (uint32_t)slot)) {
             order_ids_keep(ids, count, max, id);
         }
     }
-    *cursor = end < used ? end : 0;
+    *cursor = end;
     if (*cursor == 0) {
         order_ids_sort(ids, *count);
     }
