@@ -46,11 +46,12 @@ BEGIN
     RETURN placed;
 END $$;
 
+-- The expression keeps the planner from searching all unpaid orders through their index, if its statistics show none.
 CREATE FUNCTION confirm(placed bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     total bigint;
 BEGIN
-    UPDATE orders SET status = 'paid' WHERE id = placed AND status = 'pending_payment' RETURNING amount INTO STRICT total;
+    UPDATE orders SET status = 'paid' WHERE id = placed AND status || '' = 'pending_payment' RETURNING amount INTO STRICT total;
     INSERT INTO payments VALUES ('p' || placed, placed, total);
     INSERT INTO outbox (payload) VALUES (json_build_object('type', 'order.paid', 'order_id', placed, 'amount', total));
 END $$;
