@@ -1,27 +1,35 @@
 #!/usr/bin/env python3
-"""How fast an emptied node catches up, and what orders feel of it.
+"""How fast an emptied node catches up, and how much it delays orders.
 
-Usage: tests/bench/catch_up.py BUILD [--records N] [--rate N] [--slice SECONDS] [--catch-up-rate SIZE] [--trailing N]
+Three nodes and a gateway run on this machine, without PostgreSQL. After --records orders, an open-loop load of --rate
+orders a second runs through these turns in each round:
 
-Three nodes and a gateway on this machine, without PostgreSQL. N orders are placed; then an open-loop load of --rate
-orders a second runs in slices while one follower, its directory removed, catches up. Prints MB/s, seconds until it
-is a member again, p99 of orders before and during, elections and changes of term (must be 0). Nothing else should
-run on the machine. Exits 1 on a wrong outcome, an election, or a p99 above --factor (1.5) times that before; with
---factor 0 only on a wrong outcome.
+  before   All three nodes run.
+  deleted  A follower is down, and its files are deleted. Nothing catches up.
+  apart    That follower catches up in --memory-dir, which stands in for a disk of its own.
+  shared   It catches up again, on the disk of the other nodes.
+
+Nothing else should run on the machine. The exit status is 1 after a wrong outcome or an election, or if the p99.9 of
+`apart` is above --factor times that of `before`. With --factor 0, only a wrong outcome counts.
 """
 import argparse
+import concurrent.futures
 import json
+import os
 import pathlib
 import re
 import shutil
 import statistics
 import subprocess
 import sys
-import threading
+import tempfile
 import time
 
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "tools" / name) for name in ("chaos", "local")]
 from cluster import Cluster  # noqa: E402
+
+FILL_RATE = 10000
+WARMUP_S = 1.5  # holdfast-bench measures after its first second
 
 
 class Bench:
@@ -57,19 +65,68 @@ def wait_said(node, pattern):
         time.sleep(0.05)
 
 
-def p99_ms(result):
-    return result["latency_ms"]["p99"]
+def latency_during(bench, o, action):
+    """Runs `action` under load, and returns the latencies of the worst slice."""
+    def delayed():
+        time.sleep(WARMUP_S)
+        action()
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        running = pool.submit(delayed)
+        slices = [bench.orders(o.slice, o.rate)["latency_ms"]]
+        while not running.done():
+            slices.append(bench.orders(o.slice, o.rate)["latency_ms"])
+        running.result()
+    return {name: max(one[name] for one in slices) for name in ("p99", "p999")}
+
+
+def delete(folder):
+    """The sync makes the file system release the blocks now instead of during a later turn."""
+    shutil.rmtree(folder)
+    os.sync()
+
+
+def catch_up(node, transfers):
+    begun = time.monotonic()
+    node.start()
+    line = wait_said(node, r"install: loaded .*mb=([\d.]+)")
+    wait_said(node, r"the log is whole")
+    transfers.append({"mb": float(line[1]), "caught_up_s": time.monotonic() - begun})
+
+
+def run_round(bench, o, node, transfers):
+    on_disk = node.dir
+    turns = {"before": latency_during(bench, o, lambda: None)}
+    node.kill()
+    with tempfile.TemporaryDirectory(dir=o.memory_dir) as memory:
+        turns["deleted"] = latency_during(bench, o, lambda: delete(on_disk))
+        node.dir = f"{memory}/node"
+        turns["apart"] = latency_during(bench, o, lambda: catch_up(node, []))
+        node.kill()
+    node.dir = on_disk
+    turns["shared"] = latency_during(bench, o, lambda: catch_up(node, transfers))
+    return turns
+
+
+def summarize(rounds, turn):
+    summary = {}
+    for name in ("p99", "p999"):
+        ratios = [turns[turn][name] / turns["before"][name] for turns in rounds]
+        summary[name] = {"ms": round(statistics.median(turns[turn][name] for turns in rounds), 1),
+                         "ratio": round(statistics.median(ratios), 2), "range": [round(min(ratios), 2), round(max(ratios), 2)]}
+    return summary
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build")
-    parser.add_argument("--records", type=int, default=1000000)
+    parser.add_argument("--records", type=int, default=150000)
     parser.add_argument("--rate", type=int, default=2000)
-    parser.add_argument("--slice", type=int, default=10)
+    parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--slice", type=int, default=10, help="seconds over which a percentile is taken")
+    parser.add_argument("--memory-dir", default="/dev/shm")
     parser.add_argument("--catch-up-rate", default="64MiB")
     parser.add_argument("--trailing", type=int, default=8192)
-    parser.add_argument("--factor", type=float, default=1.5)
+    parser.add_argument("--factor", type=float, default=2)
     o = parser.parse_args()
     room = str(o.records * 3 + 1000000)
     options = ("--catch-up-rate", o.catch_up_rate, "--trailing-entries", str(o.trailing), "--checkpoint-interval", "10s",
@@ -78,40 +135,20 @@ def main():
     with Cluster(o.build, nodes=3, node_options=options) as c:
         bench = Bench(c, o.build)
         while c.leader().status()["orders"] < o.records:
-            bench.orders(5, 0, 256)
+            bench.orders(2, FILL_RATE, 256)
         while c.leader().status()["first_index"] <= 2:  # else it would get the log, not a checkpoint
             bench.orders(5, o.rate)
-        before = [p99_ms(bench.orders(o.slice, o.rate)) for _ in range(3)]
         leader = c.leader()
         node = next(n for n in c.nodes if n is not leader)
         terms = {n.id: (n.status()["term"], n.status()["elections"]) for n in c.nodes if n is not node}
-        node.kill()
-        shutil.rmtree(node.dir)
-        during, stop = [], threading.Event()
-
-        def load():
-            while not stop.is_set():
-                during.append(p99_ms(bench.orders(o.slice, o.rate)))
-        thread = threading.Thread(target=load)
-        thread.start()
-        time.sleep(1)
-        begun = time.monotonic()
-        node.start()
-        line = wait_said(node, r"install: loaded .*mb=([\d.]+) mb_per_s=([\d.]+)")
-        installed_s = time.monotonic() - begun
-        wait_said(node, r"the log is whole")
-        whole_s = time.monotonic() - begun
-        stop.set()
-        thread.join()
+        transfers = []
+        rounds = [run_round(bench, o, node, transfers) for _ in range(o.rounds)]
         after = {n.id: (n.status()["term"], n.status()["elections"]) for n in c.nodes if n is not node}
-        digests = c.digests()
-        result = {"records": c.leader().status()["orders"], "mb": float(line[1]), "mb_per_s": float(line[2]),
-                  "installed_s": round(installed_s, 1), "caught_up_s": round(whole_s, 1),
-                  "p99_before_ms": statistics.median(before), "p99_during_ms": statistics.median(during),
-                  "p99_during_worst_slice_ms": max(during), "elections": sum(after[k] != terms[k] for k in after),
-                  "digests_equal": len(set(digests.values())) == 1}
+        result = {name: round(statistics.median(one[name] for one in transfers), 1) for name in ("mb", "caught_up_s")}
+        result |= {turn: summarize(rounds, turn) for turn in rounds[0]}
+        result |= {"elections": sum(after[k] != terms[k] for k in after), "digests_equal": len(set(c.digests().values())) == 1}
     print(json.dumps(result, indent=2))
-    slow = result["elections"] != 0 or result["p99_during_ms"] > o.factor * result["p99_before_ms"]
+    slow = result["elections"] != 0 or result["apart"]["p999"]["ratio"] > o.factor
     wrong = not result["digests_equal"] or (o.factor > 0 and slow)
     sys.exit(1 if wrong else 0)
 

@@ -58,8 +58,8 @@ RUNS = {
                      "BUILD/tests/bench/checkpoint_bench --directory EMPTY --records 10000 --dirty 1000 --seconds 1",
                  "build-demo/tests/bench/log_bench -d EMPTY -s 16384 -w 8 -t 8":
                      "BUILD/tests/bench/log_bench -d EMPTY -s 16384 -w 8 -t 1",
-                 "tests/bench/catch_up.py build-demo --records 150000 --rate 2000":
-                     "tests/bench/catch_up.py BUILD --records 100 --rate 200 --slice 1 --trailing 64 --factor 0"},
+                 "tests/bench/catch_up.py build-demo":
+                     "tests/bench/catch_up.py BUILD --records 100 --rate 200 --rounds 1 --slice 1 --trailing 64 --factor 0"},
 }
 
 
