@@ -3,7 +3,11 @@
 The warm-up ends when the event ring has wrapped and the log has dropped its first file. Each side of the comparison has three
 drops of each kind. Times are the mean of each kind's fastest drop, because the backup and other programs disturb some drops.
 Memory and disk use are the largest values, because the log grows and shrinks in steps.
+
+The machine's speed can change during the year. The load generator does the same work in every drop of a kind, at the same
+moments as the services. So times are judged as multiples of its CPU time.
 """
+import collections
 import contextlib
 import gc
 import pathlib
@@ -25,7 +29,8 @@ from peers import used_s  # noqa: E402
 GROWTH_MAX = 1.10
 COMPARED_WEEKS = 3 * len(ALLOCATIONS)
 MIB = 1 << 20
-TIME = "Time of a drop (s)"
+TIME = "Time of a drop"
+YARDSTICK = "CPU time of the load generator"
 
 
 def resident_mib(pid: int) -> float:
@@ -43,7 +48,7 @@ def disk_mib(folder: pathlib.Path) -> float:
 
 def combine(name: str, weeks: list[dict[str, float]]) -> float:
     values, kinds = [week[name] for week in weeks], len(ALLOCATIONS)
-    return statistics.mean(min(values[kind::kinds]) for kind in range(kinds)) if name.endswith("(s)") else max(values)
+    return max(values) if name.endswith("(MiB)") else statistics.mean(min(values[kind::kinds]) for kind in range(kinds))
 
 
 class Growth:
@@ -51,32 +56,34 @@ class Growth:
         self.host = host
         self.weeks: list[dict[str, float]] = []
         self.warm_up_weeks: int | None = None
-        self.busy_s = 0.0
-        self.cpu_s = self._read_cpu()
+        self.busy_s: dict[str, float] = collections.defaultdict(float)
 
-    def _read_cpu(self) -> dict[str, float]:
+    def _read_clocks(self) -> dict[str, float]:
         """The backup's work follows its own timer and not the drops, so it is left out."""
-        return {name: used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
+        services = {f"CPU time of {name}": used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
+        return {TIME: time.monotonic(), YARDSTICK: time.process_time(), **services}
 
     @contextlib.contextmanager
     def busy(self) -> Iterator[None]:
         """Counts as the drop's time, until its events are delivered."""
-        begun_s = time.monotonic()
+        begun = self._read_clocks()
         yield
         self.host.wait_delivered()
-        self.busy_s += time.monotonic() - begun_s
+        for name, seconds in self._read_clocks().items():
+            self.busy_s[name] += seconds - begun[name]
 
     def end_week(self) -> None:
-        pids, cpu_s = self.host.pids(), self._read_cpu()
-        week = {TIME: self.busy_s}
-        week.update({f"CPU time of {name} (s)": cpu_s[name] - self.cpu_s[name] for name in cpu_s})
+        pids = self.host.pids()
+        week = {f"{name} (s)": self.busy_s[name] for name in (TIME, YARDSTICK)}
+        week.update({f"{name} (relative)": seconds / self.busy_s[YARDSTICK]
+                     for name, seconds in self.busy_s.items() if name != YARDSTICK})
         for service in SERVICES:
             workers = children(pids[service]) if service != BACKUP else []
             week[f"Memory of {service} (MiB)"] = sum(map(resident_mib, [pids[service], *workers]))
         week["Disk of the node (MiB)"] = disk_mib(self.host.dir / "data")
         self.weeks.append(week)
         gc.freeze()  # The clients' growing books must not slow down the load generator.
-        self.busy_s, self.cpu_s = 0.0, cpu_s
+        self.busy_s.clear()
         print("   ", " ".join(f"{value:.2f}" for value in week.values()), flush=True)
         if self.warm_up_weeks is None and self._has_wrapped():
             self.warm_up_weeks = len(self.weeks)
@@ -97,7 +104,7 @@ class Growth:
         for name in self.weeks[0]:
             first, last = combine(name, self.weeks[start:][:count]), combine(name, self.weeks[-count:])
             print(f"| {name} | {first:.2f} | {last:.2f} | {f'{last / first - 1:+.0%}' if first else ''} |")
-            if last > GROWTH_MAX * first and not name.startswith("CPU"):
+            if last > GROWTH_MAX * first and not name.startswith("CPU") and not name.endswith("(s)"):
                 grown.append(name)
         print(f"Grown by more than a tenth: {', '.join(grown) or 'nothing'}")
         return not grown
