@@ -5,7 +5,7 @@ import assert from "node:assert/strict"
 import { after, afterEach, before, beforeEach, test } from "node:test"
 import { duringCall, errors, outage, platform } from "../config.js"
 import { admin, dropOptions, type Json, passTime, service, sql, start, startHoldfast, stop, urls } from "../shop.js"
-import { Buyer, change, includeTaxInPrices } from "../steps.js"
+import { Buyer, change, createDrop, includeTaxInPrices } from "../steps.js"
 import { announcePayment } from "../stripe.js"
 import {
     editVariant, expectCleanAudit, expectSameStock, expectSku, Guest, lateGuest, Purchase, settled, sharedDrop, stocked, withoutWorker,
@@ -195,7 +195,7 @@ test("with carts, a drop's cart that is paid in part is repaid after the payment
 })
 
 test("with carts, a drop's cart that is paid in part and has no reservation is repaid at once", async () => {
-    const [drop, buyer] = [await sharedDrop(1), await Buyer.register()]
+    const [drop, buyer] = [await createDrop(1), await Buyer.register()]
     await change(buyer, `addItemToOrder(productVariantId: ${drop.variant}, quantity: 1)`)
     assert.equal(await buyer.proceed(), "HOLDFAST_NO_RESERVATION")
     const intent = await buyer.openStripe()
