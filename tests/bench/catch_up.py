@@ -9,7 +9,7 @@ orders a second runs through these turns in each round:
   apart    That follower catches up in --memory-dir, which stands in for a disk of its own.
   shared   It catches up again, on the disk of the other nodes.
 
-Nothing else should run on the machine. The exit status is 1 after a wrong outcome or an election, or if the p99.9 of
+Nothing else should run on the machine. The exit status is 1 after a wrong outcome or an election, or if the p99 of
 `apart` is above --factor times that of `before`. With --factor 0, only a wrong outcome counts.
 """
 import argparse
@@ -126,7 +126,7 @@ def main():
     parser.add_argument("--memory-dir", default="/dev/shm")
     parser.add_argument("--catch-up-rate", default="64MiB")
     parser.add_argument("--trailing", type=int, default=8192)
-    parser.add_argument("--factor", type=float, default=2)
+    parser.add_argument("--factor", type=float, default=1.5)
     o = parser.parse_args()
     room = str(o.records * 3 + 1000000)
     options = ("--catch-up-rate", o.catch_up_rate, "--trailing-entries", str(o.trailing), "--checkpoint-interval", "10s",
@@ -148,7 +148,7 @@ def main():
         result |= {turn: summarize(rounds, turn) for turn in rounds[0]}
         result |= {"elections": sum(after[k] != terms[k] for k in after), "digests_equal": len(set(c.digests().values())) == 1}
     print(json.dumps(result, indent=2))
-    slow = result["elections"] != 0 or result["apart"]["p999"]["ratio"] > o.factor
+    slow = result["elections"] != 0 or result["apart"]["p99"]["ratio"] > o.factor
     wrong = not result["digests_equal"] or (o.factor > 0 and slow)
     sys.exit(1 if wrong else 0)
 
