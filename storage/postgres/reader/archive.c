@@ -10,6 +10,7 @@
 #include "proto/record/order_id.h"
 #include "storage/postgres/reader/archive_merge.h"
 #include "storage/postgres/reader/archive_reader.h"
+#include "storage/postgres/reader/archive_rows.h"
 
 /* What waits in the one does not hold up the other. */
 enum kind { KIND_ORDER, KIND_LIST, KINDS };

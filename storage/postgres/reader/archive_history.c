@@ -8,7 +8,7 @@
 #include "proto/node.pb-c.h"
 #include "proto/recovery/held_back.h"
 #include "storage/postgres/connection/sql_literal.h"
-#include "storage/postgres/reader/archive_sql.h"
+#include "storage/postgres/reader/archive_rows.h"
 
 /* The first row is there even if the list is empty: then the first column of an entry is NULL. */
 enum column {

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "proto/node.pb-c.h"
 #include "storage/postgres/reader/archive_history.h"
-#include "storage/postgres/reader/archive_sql.h"
+#include "storage/postgres/reader/archive_rows.h"
 
 #define SOME_AWAY "a PostgreSQL server is unavailable: its events are waiting and are not counted"
 

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "storage/postgres/connection/connect.h"
 #include "storage/postgres/reader/archive_history.h"
+#include "storage/postgres/reader/archive_rows.h"
 
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 1000
@@ -320,11 +321,11 @@ static PGresult *read_result(struct archive_reader *r, uint64_t deadline_ms)
 
 static struct archive_answer *answer_of(const struct archive_reader *r,
                                         const struct archive_request *request,
-                                        const PGresult *result)
+                                        const PGresult *result, int row)
 {
     char reason[256];
     if (PQresultStatus(result) == PGRES_TUPLES_OK) {
-        return archive_read_rows(&request->question, r->cluster_id, result);
+        return archive_read_rows(&request->question, r->cluster_id, result, row);
     }
     const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
@@ -373,13 +374,9 @@ static void write_query(struct archive_reader *r, struct archive_request *const 
 static void answer_requests(struct archive_reader *r, struct archive_request *const *requests,
                             size_t count, const PGresult *result)
 {
-    bool has_batch_rows = count > 1 && PQresultStatus(result) == PGRES_TUPLES_OK;
-    int row = 0;
     r->session.is_own = r->session.is_own || is_from_own_session(r, result);
     for (size_t i = 0; i < count; i++) {
-        PGresult *own = has_batch_rows ? archive_take_batch_rows(result, &row) : NULL;
-        struct archive_answer *answer = answer_of(r, requests[i], own != NULL ? own : result);
-        PQclear(own);
+        struct archive_answer *answer = answer_of(r, requests[i], result, (int)i);
         if (answer->outcome == ARCHIVE_AWAY && !answer->is_elsewhere) {
             disconnect(r); /* another server of the URL may know more */
         }

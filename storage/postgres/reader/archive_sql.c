@@ -3,31 +3,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "base/check.h"
 #include "proto/record/records.h"
-#include "proto/record/stored_text.h"
 #include "storage/postgres/connection/sql_literal.h"
+#include "storage/postgres/reader/archive_columns.h"
 #include "storage/postgres/reader/archive_history.h"
-
-/* One row for each line of an order; the first row is there even if there is no order. The columns behind these are
- * fields of the order and of its line, by their names in proto/record/records.h. */
-enum column {
-    COLUMN_CLUSTER, /* of every row: see the head of archive_sql.h */
-    COLUMN_SEQUENCE,
-    COLUMN_SHARDS, /* of a list of all orders: how many the database has; else 1 */
-    COLUMN_SHARDS_SUM,
-    COLUMN_WINDOW_END, /* of a list that looked at all rows of its window: the lowest id; else 0 */
-    COLUMN_ID,
-    COLUMN_PAYMENT, /* id of the one that the order was paid with. Lists leave it out: it is for recalls */
-    COLUMN_REFUNDED, /* of the line */
-    COLUMN_CONSUMED, /* likewise */
-    COLUMN_SHIPPED,  /* likewise */
-    COLUMN_EXTRAS,
-    COLUMN_FIELDS,
-};
 
 /* For each extra "AMOUNT SIZE LABEL", where SIZE counts the label's bytes. */
 #define EXTRAS_SQL(extras)                                                                         \
@@ -45,16 +25,21 @@ enum column {
     "r,"                                                                                           \
     " jsonb_array_elements(r.units) u WHERE NOT r.restocked) END AS units OFFSET 0) c ON true"
 
-/* The last refund of an order that has such units, and how many of them were shipped: that refund lowered `shipped` in an event
- * between the previous refund and itself. */
-#define WRITE_OFF_SQL                                                                              \
-    ", CASE WHEN c.units IS NOT NULL THEN"                                                         \
-    " (SELECT max(sequence) FROM holdfast.refunds WHERE order_id = o.id) END AS "                  \
-    "written_off_event,"                                                                           \
-    " CASE WHEN c.units IS NOT NULL THEN (SELECT -sum(s.quantity) FROM holdfast.shipments s"       \
-    " WHERE s.order_id = o.id AND s.sku = l.sku AND s.cause = 'refund' AND s.quantity < 0"         \
+/* The last refund of an order that has such units. */
+#define WRITE_OFF_EVENT_SQL                                                                        \
+    "CASE WHEN c.units IS NOT NULL THEN"                                                           \
+    " (SELECT max(sequence) FROM holdfast.refunds WHERE order_id = o.id) END"
+
+/* How many of those units were shipped, likewise by SKU: that refund lowered `shipped` in an event between the previous refund and
+ * itself. The inner OFFSET 0: by the index of orders. */
+#define CONSUMED_SHIPPED_SQL                                                                       \
+    " LEFT JOIN LATERAL (SELECT CASE WHEN c.units IS NOT NULL THEN"                                \
+    " (SELECT jsonb_object_agg(t.sku, t.units) FROM (SELECT s.sku, -sum(s.quantity) AS units"      \
+    " FROM (SELECT * FROM holdfast.shipments WHERE order_id = o.id OFFSET 0) s"                    \
+    " WHERE s.cause = 'refund' AND s.quantity < 0"                                                 \
     " AND s.sequence > coalesce((SELECT sequence FROM holdfast.refunds WHERE order_id = o.id"      \
-    " ORDER BY sequence DESC OFFSET 1 LIMIT 1), 0)) END AS consumed_shipped"
+    " ORDER BY sequence DESC OFFSET 1 LIMIT 1), 0) GROUP BY s.sku) t) END AS units OFFSET 0) h"    \
+    " ON true"
 
 /* A list does not join the payments. The argument is the order's shard. */
 #define OUTCOME_SQL                                                                                \
@@ -62,48 +47,55 @@ enum column {
     " AND outcome IN ('paid', 'refund_due') ORDER BY sequence DESC LIMIT 1)"
 
 /* Unless the schema is known to have all columns, the fields come from the rows as JSON, in which what an older schema lacks is
- * just not there. That doubles the cost of an order. */
-static void put_fields(bool has_all_columns, const char *payment, const char *consumed,
-                       struct text *sql)
-{
-    if (has_all_columns) {
-        text_appendf(sql, " o.id, %s, l.refunded, %s, l.shipped, " EXTRAS_SQL("o.extras"), payment,
-                     consumed);
-    } else {
-        text_appendf(sql, " o.id, %s, j.fields ->> 'refunded', %s, j.fields ->> 'shipped', ",
-                     payment, consumed);
-        text_appendf(sql, EXTRAS_SQL("x.fields -> 'extras'"));
-    }
-    for (size_t i = 0; i < record_order.count; i++) {
-        const struct record_field *f = &record_order.fields[i];
-        if ((f->how & SHOW_KINDS) == SHOW_TIME) {
-            text_appendf(sql, ", (extract(epoch FROM o.%s) * 1000)::bigint AS %s", f->json,
-                         f->json);
-        } else if (i > 0 && f->of == NULL && f->derive == NULL) {
-            text_appendf(sql, has_all_columns ? ", o.%s AS %s" : ", x.fields ->> '%s' AS %s",
-                         f->json, f->json);
-        }
-    }
-    text_appendf(sql, ", getdatabaseencoding() AS encoding, pg_backend_pid() AS pid");
-    text_appendf(sql, ", l.sku, l.quantity, l.unit_price");
-}
-/* Behind the join of the orders. OFFSET 0: once for each. */
-#define FIELDS_SQL " LEFT JOIN LATERAL (SELECT to_jsonb(o) AS fields OFFSET 0) x ON true"
-/* Behind the join of the order lines. */
+ * just not there. That doubles the cost of an order. These follow the joins of the orders and of the order lines. OFFSET 0: once
+ * for each row. */
+#define FIELDS_SQL      " LEFT JOIN LATERAL (SELECT to_jsonb(o) AS fields OFFSET 0) x ON true"
 #define LINE_FIELDS_SQL " LEFT JOIN LATERAL (SELECT to_jsonb(l) AS fields OFFSET 0) j ON true"
 
-/* id, shard: SQL expressions. */
+/* One order line of COLUMN_LINES. */
+static void put_line(bool has_all_columns, const char *consumed, struct text *sql)
+{
+    text_appendf(sql, "concat(l.quantity, ',', l.unit_price, ',', %s, ',', %s, ',', %s, ',', %s,",
+                 has_all_columns ? "l.refunded" : "j.fields ->> 'refunded'",
+                 has_all_columns ? "l.shipped" : "j.fields ->> 'shipped'", consumed,
+                 has_all_columns ? "h.units ->> l.sku" : "0");
+    text_appendf(sql, " ',', l.sku, chr(10))");
+}
+
+/* The columns from COLUMN_EXTRAS on. */
+static void put_fields(bool has_all_columns, struct text *sql)
+{
+    text_appendf(sql, ", %s, getdatabaseencoding()",
+                 has_all_columns ? EXTRAS_SQL("o.extras") : EXTRAS_SQL("x.fields -> 'extras'"));
+    for (size_t i = 1; i < record_order.count; i++) {
+        const struct record_field *f = &record_order.fields[i];
+        if (!archive_has_column(f)) {
+            continue;
+        }
+        if ((f->how & SHOW_KINDS) == SHOW_TIME) {
+            text_appendf(sql, ", (date_part('epoch', o.%s) * 1000)::bigint", f->json);
+        } else {
+            text_appendf(sql, has_all_columns ? ", o.%s" : ", x.fields ->> '%s'", f->json);
+        }
+    }
+    text_appendf(sql, ", pg_backend_pid() AS pid");
+}
+
+/* Returns exactly one row. id, shard: SQL expressions. */
 static void put_order_query(const struct archive_question *q, const char *id, const char *shard,
                             struct text *sql)
 {
     text_appendf(sql,
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
-                 " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %s), 1, 0, 0,",
-                 shard);
-    put_fields(q->with_shelf, "p.payment_id", q->with_consumed ? "c.units ->> l.sku" : "0", sql);
-    if (q->with_shelf) {
-        text_appendf(sql, WRITE_OFF_SQL);
-    }
+                 " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %s), 1, 0, 0, 0,"
+                 " o.id, %s, p.payment_id, (SELECT string_agg(",
+                 shard, q->with_shelf ? WRITE_OFF_EVENT_SQL : "0");
+    put_line(q->with_shelf, q->with_consumed ? "c.units ->> l.sku" : "0", sql);
+    text_appendf(sql,
+                 ", '' ORDER BY l.line) FROM holdfast.order_lines l%s"
+                 " WHERE l.order_id = %s AND l.shard = %s)",
+                 q->with_shelf ? "" : LINE_FIELDS_SQL, id, shard);
+    put_fields(q->with_shelf, sql);
     text_appendf(sql,
                  " FROM (SELECT 1) AS always"
                  " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %s) o"
@@ -111,12 +103,10 @@ static void put_order_query(const struct archive_question *q, const char *id, co
                  " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
                  " AND shard = %s AND outcome IN ('paid', 'refund_due')"
                  " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
-                 " ON true%s"
-                 " LEFT JOIN (SELECT * FROM holdfast.order_lines WHERE order_id = %s"
-                 " AND shard = %s) l ON l.order_id = o.id%s ORDER BY o.id DESC, l.line",
+                 " ON true%s%s",
                  id, shard, q->with_shelf ? "" : FIELDS_SQL, id, shard,
-                 q->with_consumed ? CONSUMED_SQL("p.outcome") : "", id, shard,
-                 q->with_shelf ? "" : LINE_FIELDS_SQL);
+                 q->with_consumed ? CONSUMED_SQL("p.outcome") : "",
+                 q->with_shelf ? CONSUMED_SHIPPED_SQL : "");
 }
 
 /* Planning the query costs several times as much as running it, so the session keeps a plan for each shard. */
@@ -142,6 +132,16 @@ static void put_order_read(const struct archive_question *q, struct archive_sess
                  "SET LOCAL plan_cache_mode = force_generic_plan;SET LOCAL enable_seqscan = off;"
                  "EXECUTE order_%u_%d (%s)",
                  q->shard, detail, id);
+}
+
+void archive_put_skus(struct archive_skus skus, struct text *sql)
+{
+    text_appendf(sql, "ARRAY[");
+    for (size_t i = 0; i < skus.count; i++) {
+        text_appendf(sql, "%s", i > 0 ? "," : "");
+        sql_put_literal(sql, skus.items[i].sku);
+    }
+    text_appendf(sql, "]::text[]");
 }
 
 static void put_time(struct text *sql, const char *value, const char *comparison, int64_t ms)
@@ -286,11 +286,11 @@ static void put_page_rows(const struct archive_question *q, struct text *sql)
                  ORDER_PAGE_LINES_MAX + 1);
 }
 
-/* The column paid_order. Each OFFSET 0 makes the search begin at the index of payment IDs, so a new payment reads no order.
+/* COLUMN_PAID_ORDER. Each OFFSET 0 makes the search begin at the index of payment IDs, so a new payment reads no order.
  * An older schema has no paid_with. */
 static void put_paid_order(const struct archive_question *q, struct text *sql)
 {
-    text_appendf(sql, ", (SELECT max(p.order_id) FROM (SELECT order_id FROM holdfast.payments"
+    text_appendf(sql, " (SELECT max(p.order_id) FROM (SELECT order_id FROM holdfast.payments"
                       " WHERE outcome IN ('paid', 'refund_due') AND payment_id = ");
     sql_put_literal(sql, str_from(q->payment));
     text_appendf(sql,
@@ -298,7 +298,7 @@ static void put_paid_order(const struct archive_question *q, struct text *sql)
     sql_put_literal(sql, q->filter.reference);
     text_appendf(sql, " AND r.id >= p.order_id"
                       " AND p.order_id IN (r.id, (to_jsonb(r) ->> 'paid_with')::bigint)"
-                      " OFFSET 0)) AS paid_order");
+                      " OFFSET 0))");
 }
 
 /* Orders are as old as their ids are low: the window is the last one when it ends before the time that is asked
@@ -335,10 +335,14 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
         text_appendf(sql, ", (SELECT 0");
     }
     text_appendf(sql, "),");
-    put_fields(false, "NULL", "o.consumed", sql);
     if (q->payment[0] != '\0') {
         put_paid_order(q, sql);
+    } else {
+        text_appendf(sql, " 0");
     }
+    text_appendf(sql, ", o.id, 0, NULL, ");
+    put_line(false, "o.consumed", sql);
+    put_fields(false, sql);
     text_appendf(sql, " FROM (SELECT 1) AS always LEFT JOIN (");
     put_page_rows(q, sql);
     text_appendf(sql, ") o ON true, LATERAL (SELECT o.fields) x, LATERAL (SELECT (o.order_line).*) "
@@ -383,17 +387,17 @@ void archive_write_sql(const struct archive_question *q, struct archive_session 
     }
 }
 
-/* The query of a single order runs for each ID in turn, so their rows come in that order. The last column numbers them.
+/* The query of a single order runs for each ID in turn, and the rows come in that order.
  * ids, shards: SQL expressions for two arrays. */
 static void put_batch_query(const struct archive_question *q, const char *ids, const char *shards,
                             struct text *sql)
 {
     text_appendf(sql,
-                 "SELECT found.*, wanted.place FROM unnest(%s::bigint[], %s::integer[])"
+                 "SELECT found.* FROM unnest(%s::bigint[], %s::integer[])"
                  " WITH ORDINALITY AS wanted(id, shard, place), LATERAL (",
                  ids, shards);
     put_order_query(q, "wanted.id", "wanted.shard", sql);
-    text_appendf(sql, ") AS found");
+    text_appendf(sql, " OFFSET 0) AS found ORDER BY wanted.place");
 }
 
 void archive_write_batch_sql(const struct archive_question *const *questions, size_t count,
@@ -426,251 +430,4 @@ void archive_write_batch_sql(const struct archive_question *const *questions, si
     }
     text_close(&ids);
     text_close(&shards);
-}
-
-struct archive_answer *archive_answer_away(const char *reason)
-{
-    struct archive_answer *a = calloc(1, sizeof *a);
-    CHECK(a != NULL);
-    a->outcome = ARCHIVE_AWAY;
-    str_copy(a->reason, sizeof a->reason, str_from(reason));
-    return a;
-}
-
-struct archive_answer *archive_answer_elsewhere(void)
-{
-    struct archive_answer *a =
-        archive_answer_away("the shard is on none of the PostgreSQL servers that this node knows: "
-                            "it is being moved, or a server is missing from postgres-servers-file");
-    a->is_elsewhere = true;
-    return a;
-}
-
-void archive_answer_free(struct archive_answer *answer)
-{
-    while (answer != NULL) {
-        struct archive_answer *parts = answer->parts;
-        if (answer->entries != NULL) {
-            arena_close(&answer->arena);
-        }
-        free(answer);
-        answer = parts;
-    }
-}
-
-static uint64_t number(const PGresult *rows, int row, int column)
-{
-    return strtoull(PQgetvalue(rows, row, column), NULL, 10);
-}
-
-/* column: -1 if the query has none. */
-static uint64_t optional_number(const PGresult *rows, int row, int column)
-{
-    return column >= 0 ? number(rows, row, column) : 0;
-}
-
-const char *archive_find_trouble(const uint8_t cluster_id[16], const char *cluster, uint64_t has,
-                                 uint64_t needed)
-{
-    char mine[33];
-    for (size_t i = 0; i < 16; i++) {
-        snprintf(mine + 2 * i, sizeof mine - 2 * i, "%02x", cluster_id[i]);
-    }
-    if (cluster[0] == '\0') {
-        return "the database has no orders of this cluster yet";
-    } else if (strcmp(cluster, mine) != 0) {
-        return "the database belongs to another cluster";
-    } else if (has < needed) {
-        return "the database lacks orders that it once had: it is a lagging standby, or was "
-               "restored";
-    }
-    return NULL;
-}
-
-/* NULL: the rows can be relied on. */
-static const char *find_trouble(const struct archive_question *q, const uint8_t cluster_id[16],
-                                const PGresult *rows)
-{
-    if (PQnfields(rows) <= COLUMN_FIELDS || PQntuples(rows) == 0) {
-        return "PostgreSQL returned an unexpected result";
-    }
-    bool empty = number(rows, 0, COLUMN_SHARDS) == 0; /* the merged list needs it all the same */
-    return archive_find_trouble(cluster_id, PQgetvalue(rows, 0, COLUMN_CLUSTER),
-                                empty ? q->persisted : number(rows, 0, COLUMN_SEQUENCE),
-                                q->persisted);
-}
-
-/* A word of an enum, of which there are few. */
-static bool read_word(const char *word, const char *(*name)(unsigned value), uint32_t *value)
-{
-    for (*value = 0; *value < 16; (*value)++) {
-        if (strcmp(word, name(*value)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Decodes a text of the answer in place. One that is too long was escaped before the database was converted to UTF8. */
-static struct str decode(struct str kept, bool may_be_escaped, uint32_t size_max)
-{
-    if (may_be_escaped || kept.len > size_max) {
-        kept.len = stored_text_decode((char *)(uintptr_t)kept.ptr, kept.len);
-    }
-    return str_utf8_prefix(kept, size_max);
-}
-
-/* What EXTRAS_SQL makes. kept: a copy of text, from which the labels borrow. */
-static bool read_extras(const char *text, struct str kept, bool may_be_escaped, struct extras *out)
-{
-    for (size_t at = 0; at < kept.len;) {
-        char *end;
-        int64_t amount = strtoll(text + at, &end, 10);
-        uint64_t size = strtoull(end, &end, 10);
-        at = (size_t)(end - text) + 1;
-        if (*end != ' ' || size > kept.len - at || out->count == EXTRAS_MAX) {
-            return false;
-        }
-        struct str label = {kept.ptr + at, (uint32_t)size};
-        out->items[out->count++] =
-            (struct extra){decode(label, may_be_escaped, EXTRA_LABEL_SIZE_MAX), amount};
-        at += size;
-    }
-    return true;
-}
-
-/* An order from the first of its rows. False: it is not as holdfast writes it. */
-static bool read_order(const PGresult *rows, int row, struct order_view *o, char **at)
-{
-    int encoding = PQfnumber(rows, "encoding");
-    bool may_be_escaped =
-        encoding >= 0 && stored_text_may_be_escaped(PQgetvalue(rows, row, encoding));
-    bool good =
-        read_extras(PQgetvalue(rows, row, COLUMN_EXTRAS),
-                    archive_keep_text(rows, row, COLUMN_EXTRAS, at), may_be_escaped, &o->extras);
-    o->id = number(rows, row, COLUMN_ID);
-    o->written_off_event = optional_number(rows, row, PQfnumber(rows, "written_off_event"));
-    o->payment = archive_keep_text(rows, row, COLUMN_PAYMENT, at);
-    for (size_t i = 1; i < record_order.count; i++) {
-        const struct record_field *f = &record_order.fields[i];
-        void *to = (char *)o + f->view_at;
-        int column = PQfnumber(rows, f->json);
-        if (f->of != NULL || f->derive != NULL) {
-            continue; /* lists, and what follows from them */
-        }
-        const char *value = PQgetvalue(rows, row, column);
-        if (f->view_type == RECORD_STR) {
-            *(struct str *)to = archive_keep_text(rows, row, column, at);
-        } else if (f->view_type == RECORD_CHARS) {
-            good = good && str_copy(to, sizeof o->currency, str_from(value));
-        } else if (f->view_type == RECORD_BOOL) {
-            *(bool *)to = value[0] == 't';
-        } else if (f->name != NULL) {
-            good = good && read_word(value, f->name, to);
-        } else {
-            *(int64_t *)to = strtoll(value, NULL, 10);
-        }
-    }
-    for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
-        o->texts[i] = decode(o->texts[i], may_be_escaped, order_text_rules[i].size_max);
-    }
-    return good && o->status != ORDER_NONE;
-}
-
-/* Of an order that an older release refunded, the row may not say how much: it was all. */
-static void complete_refund(struct order_view *o)
-{
-    bool all = o->status == ORDER_REFUNDED;
-    o->refunded_amount = all ? o->amount : o->refunded_amount;
-    for (uint32_t i = 0; i < o->lines_count; i++) {
-        o->lines[i].refunded = all ? o->lines[i].quantity : o->lines[i].refunded;
-    }
-}
-
-/* At least what the texts need. */
-static size_t texts_size(const PGresult *rows)
-{
-    size_t size = 0;
-    for (int row = 0; row < PQntuples(rows); row++) {
-        for (int column = COLUMN_PAYMENT; column < PQnfields(rows); column++) {
-            size += (size_t)PQgetlength(rows, row, column);
-        }
-    }
-    return size;
-}
-
-static uint32_t count_orders(const PGresult *rows)
-{
-    uint32_t count = 0;
-    for (int row = 0; row < PQntuples(rows) && !PQgetisnull(rows, row, COLUMN_ID); row++) {
-        count += row == 0 || number(rows, row, COLUMN_ID) != number(rows, row - 1, COLUMN_ID);
-    }
-    return count;
-}
-
-struct archive_answer *archive_read_rows(const struct archive_question *q,
-                                         const uint8_t cluster_id[16], const PGresult *rows)
-{
-    if (q->history.kind != HISTORY_NONE) {
-        return archive_read_history(&q->history, cluster_id, rows);
-    }
-    if (PQnfields(rows) > COLUMN_FIELDS && PQntuples(rows) > 0 &&
-        !PQgetisnull(rows, 0, COLUMN_CLUSTER) && PQgetisnull(rows, 0, COLUMN_SEQUENCE) &&
-        number(rows, 0, COLUMN_SHARDS) > 0) {
-        return archive_answer_elsewhere();
-    }
-    const char *trouble = find_trouble(q, cluster_id, rows);
-    if (trouble != NULL) {
-        return archive_answer_away(trouble);
-    }
-    uint32_t count = count_orders(rows);
-    struct archive_answer *a =
-        check_malloc(sizeof *a + count * sizeof a->orders[0] + texts_size(rows));
-    memset(a, 0, sizeof *a);
-    a->outcome = count > 0 ? ARCHIVE_FOUND : ARCHIVE_ABSENT;
-    a->shards = (uint32_t)number(rows, 0, COLUMN_SHARDS);
-    a->shards_sum = number(rows, 0, COLUMN_SHARDS_SUM);
-    a->persisted = a->shards == 0 ? UINT64_MAX : number(rows, 0, COLUMN_SEQUENCE);
-    a->paid_order = optional_number(rows, 0, PQfnumber(rows, "paid_order"));
-    char *at = (char *)&a->orders[count];
-    bool sound = true;
-    int sku = PQfnumber(rows, "sku");
-    int consumed_shipped = PQfnumber(rows, "consumed_shipped");
-    for (int row = 0; row < PQntuples(rows) && count > 0 && sound; row++) {
-        struct order_view *o = a->count > 0 ? &a->orders[a->count - 1] : NULL;
-        if (o == NULL || number(rows, row, COLUMN_ID) != o->id) {
-            o = &a->orders[a->count++];
-            memset(o, 0, ORDER_VIEW_SIZE(0));
-            sound = read_order(rows, row, o, &at);
-        }
-        sound = sound && !PQgetisnull(rows, row, sku) && o->lines_count < ORDER_LINES_MAX;
-        if (sound) {
-            o->lines[o->lines_count++] = (struct line_view){
-                .sku = archive_keep_text(rows, row, sku, &at),
-                .quantity = (uint32_t)number(rows, row, sku + 1),
-                .unit_price = (int64_t)number(rows, row, sku + 2),
-                .refunded = (uint32_t)number(rows, row, COLUMN_REFUNDED),
-                .consumed = (uint32_t)number(rows, row, COLUMN_CONSUMED),
-                .shipped = (uint32_t)number(rows, row, COLUMN_SHIPPED),
-                .consumed_shipped = (uint32_t)optional_number(rows, row, consumed_shipped)};
-        }
-    }
-    for (uint32_t i = 0; i < a->count; i++) {
-        complete_refund(&a->orders[i]);
-    }
-    if (sound && q->id == 0) {
-        a->outcome = ARCHIVE_FOUND;
-        a->complete_from =
-            count == q->limit ? a->orders[count - 1].id : number(rows, 0, COLUMN_WINDOW_END);
-    }
-    if (sound && count > 1 && PQntuples(rows) > ORDER_PAGE_LINES_MAX) {
-        a->count--; /* the query may have cut off its order lines */
-        a->complete_from = a->orders[a->count - 1].id;
-    }
-    if (!sound) {
-        archive_answer_free(a);
-        return archive_answer_away(
-            "an order in the database has values that holdfast did not write");
-    }
-    return a;
 }

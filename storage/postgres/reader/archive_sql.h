@@ -1,5 +1,4 @@
-/* archive_sql: a question of the archive as SQL, and the rows as an answer. Text in, text out: knows
- * no connection.
+/* archive_sql: a question of the archive as SQL. It knows no connection. archive_rows.h reads the result.
  *
  * Each query is one statement, so that it sees one state of the database: whose it is, how far it has
  * the events, and the orders. But PostgreSQL plans it before that, and a shard whose tables are attached
@@ -7,8 +6,6 @@
  * which shards are there, and only those count. */
 #ifndef STORAGE_ARCHIVE_SQL_H
 #define STORAGE_ARCHIVE_SQL_H
-
-#include <libpq-fe.h>
 
 #include "base/text.h"
 #include "engine/views.h"
@@ -58,22 +55,8 @@ void archive_write_sql(const struct archive_question *q, struct archive_session 
 void archive_write_batch_sql(const struct archive_question *const *questions, size_t count,
                              struct archive_session *session, uint64_t timeout_ms,
                              struct text *sql);
-/* Copies the rows of the next question of a batch, from *row on. The caller clears the result. */
-PGresult *archive_take_batch_rows(const PGresult *rows, int *row);
-/* The answer that the rows are: also ARCHIVE_AWAY, when they cannot be relied on. */
-struct archive_answer *archive_read_rows(const struct archive_question *q,
-                                         const uint8_t cluster_id[16], const PGresult *rows);
-struct archive_answer *archive_answer_away(const char *reason);
-struct archive_answer *archive_answer_elsewhere(void);
-/* Why rows cannot be relied on; NULL: they can. cluster: whose they are, as hex digits, "" if nobody's;
- * has: the events that are there, needed: those that must be. */
-const char *archive_find_trouble(const uint8_t cluster_id[16], const char *cluster, uint64_t has,
-                                 uint64_t needed);
 
 /* Appends their IDs as an array of texts. */
 void archive_put_skus(struct archive_skus skus, struct text *sql);
-
-/* Copies a text to *at, which moves on. */
-struct str archive_keep_text(const PGresult *rows, int row, int column, char **at);
 
 #endif

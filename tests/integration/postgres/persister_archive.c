@@ -7,7 +7,7 @@
 #include "proto/record/shard.h"
 #include "storage/postgres/connection/connect.h"
 #include "storage/postgres/reader/archive.h"
-#include "storage/postgres/reader/archive_sql.h"
+#include "storage/postgres/reader/archive_rows.h"
 
 /* Of a step that must be quick: a stall of the machine delays one attempt, a fault delays all. */
 #define ATTEMPTS_MAX 5
@@ -295,7 +295,7 @@ static void test_old_ones_elsewhere(void **unused)
     struct text query = TEXT_INIT;
     archive_write_sql(&q, &(struct archive_session){0}, DEADLINE_MS, &query);
     PGresult *rows = pg_fixture_query(c, text_cstring(&query));
-    struct archive_answer *answer = archive_read_rows(&q, cluster, rows);
+    struct archive_answer *answer = archive_read_rows(&q, cluster, rows, 0);
     assert_int_equal(answer->outcome, ARCHIVE_FOUND);
     assert_int_equal(answer->count, q.limit);
     archive_answer_free(answer);

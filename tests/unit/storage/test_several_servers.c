@@ -14,7 +14,7 @@
 #include "proto/node.pb-c.h"
 #include "storage/postgres/reader/archive_history.h"
 #include "storage/postgres/reader/archive_merge.h"
-#include "storage/postgres/reader/archive_sql.h"
+#include "storage/postgres/reader/archive_rows.h"
 
 /* ---- the file ---- */
 
