@@ -137,6 +137,8 @@ static inline bool order_filter_changes(const struct order_filter *f)
 bool engine_has_all_orders(const struct engine *e, struct str sale);
 /* … of any sale: what is not here does not exist. */
 bool engine_has_every_order(const struct engine *e);
+/* The order is not in memory, and PostgreSQL may have it. */
+bool engine_order_is_archived(const struct engine *e, uint64_t order);
 /* Ids of the orders of f->user in memory that match, the largest first. SIZE_MAX: the user has more than max
  * orders in memory. */
 size_t engine_find_user_orders(const struct engine *e, const struct order_filter *f, uint64_t *ids,

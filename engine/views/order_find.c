@@ -8,6 +8,7 @@
 
 #include "engine/event_queue.h"
 #include "engine/orders/order.h"
+#include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
 #include "engine/payments/returnable.h"
 #include "engine/sales/sale.h"
@@ -133,6 +134,12 @@ bool engine_has_all_orders(const struct engine *e, struct str sale)
 bool engine_has_every_order(const struct engine *e)
 {
     return engine_initialized(e) && e->orders_left == 0;
+}
+
+bool engine_order_is_archived(const struct engine *e, uint64_t order)
+{
+    struct reply unused;
+    return engine_initialized(e) && order_is_archived(e, order, &unused);
 }
 
 size_t engine_find_user_orders(const struct engine *e, const struct order_filter *f, uint64_t *ids,

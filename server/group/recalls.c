@@ -86,12 +86,14 @@ static struct recall *place_of(struct recalls *r, uint64_t order)
     return NULL;
 }
 
-static void take_place(struct recalls *r, struct recall *x, uint64_t order)
+static void take_place(struct recalls *r, struct recall *x, uint64_t order, struct str asker)
 {
     uint32_t place = (uint32_t)(x - r->places);
     r->next = place + 1;
     r->orders[place] = x->order = order;
     x->owner = r;
+    x->of_user = false;
+    (void)str_copy(x->asker, sizeof x->asker, asker);
 }
 
 static void want(struct recall *x)
@@ -105,6 +107,12 @@ static void fail(struct recall *x, const struct reply *refusal)
     x->state = RECALL_FAILED;
     x->failed_ms = uv_now(x->owner->group->loop);
     x->refusal = *refusal;
+}
+
+static bool has_just_failed(const struct recall *x, uint64_t order)
+{
+    return x->state == RECALL_FAILED && x->order == order &&
+           uv_now(x->owner->group->loop) - x->failed_ms < FAILED_MS;
 }
 
 static void fail_away(struct recall *x)
@@ -163,15 +171,13 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
     if (x == NULL) {
         return HOLDFAST__STATUS__STATUS_BUSY;
     }
-    bool failed = x->state == RECALL_FAILED && uv_now(g->loop) - x->failed_ms < FAILED_MS;
-    if (failed && x->order == reply->order) {
+    if (has_just_failed(x, reply->order)) {
         reply->result = x->refusal.result;
         reply->detail = x->refusal.detail;
         return HOLDFAST__STATUS__STATUS_OK;
     }
     if (!is_taken(x)) {
-        take_place(r, x, reply->order);
-        (void)str_copy(x->asker, sizeof x->asker, asker);
+        take_place(r, x, reply->order, asker);
         x->of_user = reply->detail == ARCHIVED_USER;
         if (x->of_user) {
             user_totals_init(&x->totals, engine_wanted_user(g->engine));
@@ -184,13 +190,24 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
 bool recalls_hold(struct recalls *r, const struct command *c)
 {
     static struct order_view view;
+    const struct group *g = r->group;
     uint64_t order = command_order(c);
-    if (order == 0 || r->wanted + r->reading == 0) {
+    if (order == 0) {
         return false;
     }
-    const struct recall *x = place_of(r, order);
+    /* A user's command goes through the log first, where recalls_answer can refuse a stranger. */
+    bool needs_recall = g->archive != NULL && g->ready && command_owner(c).len == 0 &&
+                        engine_order_is_archived(g->engine, order);
+    if (!needs_recall && r->wanted + r->reading == 0) {
+        return false;
+    }
+    struct recall *x = place_of(r, order);
     if (x == NULL) {
-        return !engine_get_order(r->group->engine, order, &view);
+        return !engine_get_order(g->engine, order, &view);
+    }
+    if (needs_recall && !is_taken(x) && !has_just_failed(x, order)) {
+        take_place(r, x, order, STR_LITERAL(""));
+        want(x);
     }
     return x->state == RECALL_WANTED || x->state == RECALL_READING;
 }

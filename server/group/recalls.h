@@ -3,7 +3,7 @@
  * What it owns: which orders are being read and proposed. What it refuses: to hold a command back:
  * whoever sent it sends it again (docs/internals/design/postgresql.md).
  *
- * Happy path: a command was answered RESULT_ARCHIVED → recalls_answer: BUSY, and the order is wanted →
+ * Happy path: recalls_hold, or recalls_answer after RESULT_ARCHIVED: BUSY, and the order is wanted →
  * recalls_turn asks the archive → COMMAND_ORDER_RECALL is proposed → the command comes again and finds
  * the order. One order is read once, however many commands ask for it.
  * The same happens with the totals of a user (user_totals.h) and COMMAND_USER_RECALL.
@@ -33,7 +33,7 @@ void recalls_destroy(struct recalls *r); /* after the archive */
 Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *work,
                                 struct reply *reply);
 /* The command would be answered RESULT_ARCHIVED, because its order is still being read or must wait for another read: BUSY, and
- * nothing goes into the log. */
+ * nothing goes into the log. Unless the command is a user's, this also begins the recall of an archived order. */
 bool recalls_hold(struct recalls *r, const struct command *c);
 /* Asks for the orders that are wanted. */
 void recalls_turn(struct recalls *r);

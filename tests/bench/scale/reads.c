@@ -89,6 +89,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(may_have_pruned, engine_may_have_pruned(e, a->number)) \
     VALUE(may_have_lost, engine_may_have_lost(e, a->number)) \
     VALUE(order_predates_loss, engine_order_predates_loss(e, a->number)) \
+    VALUE(order_is_archived, engine_order_is_archived(e, a->number)) \
     VALUE(has_sale, engine_has_sale(e, a->id)) \
     VALUE(has_all_orders, engine_has_all_orders(e, a->id)) \
     VALUE(is_revoked, engine_is_revoked(e, a->id)) \

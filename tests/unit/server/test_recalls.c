@@ -20,7 +20,7 @@
 /* ---- state, queue, archive ---- */
 
 static uint64_t applied, in_memory;
-static bool has_every_order, can_evict;
+static bool has_every_order, can_evict, is_archived;
 static const char *asker;
 static uint64_t format;
 
@@ -60,6 +60,12 @@ bool engine_has_every_order(const struct engine *e)
 {
     (void)e;
     return has_every_order;
+}
+
+bool engine_order_is_archived(const struct engine *e, uint64_t order)
+{
+    (void)e;
+    return is_archived && order != in_memory;
 }
 
 bool engine_order_predates_loss(const struct engine *e, uint64_t order)
@@ -164,7 +170,7 @@ static int set_up(void **state)
     applied = 20;
     format = 4;
     in_memory = asked.count = proposed.count = 0;
-    has_every_order = can_evict = false;
+    has_every_order = can_evict = is_archived = false;
     asker = "";
     *state = f;
     return 0;
@@ -343,6 +349,39 @@ static void test_waiting_for_a_place(void **state)
     assert_false(recalls_hold(f->recalls, &other));
 }
 
+/* Only the recall and the command itself go into the log. */
+static void test_recall_begins_before_the_log(void **state)
+{
+    struct fixture *f = *state;
+    struct command ship = {.kind = COMMAND_ORDER_SHIP, .order_ship = {.order = ORDER}};
+    struct command cancel = {.kind = COMMAND_ORDER_CANCEL,
+                             .order_cancel = {.order = ORDER, .user = STR_LITERAL("stranger")}};
+    is_archived = true;
+    assert_false(recalls_hold(f->recalls, &cancel));
+    for (int i = 0; i < 3; i++) {
+        assert_true(recalls_hold(f->recalls, &ship));
+        recalls_turn(f->recalls);
+    }
+    assert_int_equal(asked.count, 1);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(proposed.count, 1);
+    assert_false(recalls_hold(f->recalls, &ship));
+}
+
+/* The command must reach the log to learn of the failure, or to get the stored reply for its idempotency key. */
+static void test_failed_recall_holds_nothing(void **state)
+{
+    struct fixture *f = *state;
+    struct command ship = {.kind = COMMAND_ORDER_SHIP, .order_ship = {.order = ORDER}};
+    is_archived = true;
+    assert_true(recalls_hold(f->recalls, &ship));
+    recalls_turn(f->recalls);
+    answer(ARCHIVE_AWAY);
+    assert_false(recalls_hold(f->recalls, &ship));
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, 1);
+}
+
 static void test_no_such_order(void **state)
 {
     struct fixture *f = *state;
@@ -480,6 +519,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_only_format_9_recalls_shipped_units, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_waiting_for_a_place, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_recall_begins_before_the_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_failed_recall_holds_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_such_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_none_has_left, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_database_away, set_up, tear_down),
