@@ -151,7 +151,8 @@ static void refund_lines(const struct sim_rows *r, struct sim_row_order *o)
 static void change_total(const struct sim_rows *r, const struct sim_op *op, struct sim_row_order *o)
 {
     const struct sim_row_order *c = &op->row.order;
-    o->total.payment_pending = o->total.exchanges_closed = o->total.strike_id = 0;
+    o->total.payment_pending = o->total.strike_id = 0;
+    o->total.exchanges_closed = c->total.exchanges_closed;
     if (op->total) {
         o->amount = c->amount;
         o->total = c->total;

@@ -173,7 +173,7 @@ static enum sim_outcome run_change_orders(struct sim_session *x)
     struct cursor ids = array_of(&p[0], &count), shards = array_of(&p[1], &count),
                   versions = array_of(&p[3], &count), times = array_of(&p[4], &count),
                   indexes = array_of(&p[5], &count), restocks = array_of(&p[6], &count),
-                  reasons = array_of(&p[7], &count);
+                  reasons = array_of(&p[7], &count), closed = array_of(&p[8], &count);
     const char *statuses = p[2].data;
     for (uint64_t i = 0; i < count; i++) {
         struct sim_op *op = sim_ops_add(&x->ops);
@@ -190,13 +190,14 @@ static enum sim_outcome run_change_orders(struct sim_session *x)
         o->restocked = (int64_t)field_number(&restocks, &null);
         o->restocked = null ? -1 : o->restocked;
         TEXT(&reasons, o->reason);
+        o->total.exchanges_closed = field_number(&closed, &null);
         if (sim_rows_judge(&x->db->rows, op) != NULL) {
             return sim_statement_refuse(x, "HF003",
                                         "orders to change are missing or already newer");
         }
     }
     if (ids.failed || shards.failed || versions.failed || times.failed || indexes.failed ||
-        restocks.failed || reasons.failed) {
+        restocks.failed || reasons.failed || closed.failed) {
         sim_violation(x->db->sim, "change_orders: parameters that cannot be read");
     }
     return STATEMENT_DONE;
@@ -419,7 +420,7 @@ enum sim_outcome sim_statement_run(struct sim_session *x, const char *sql, size_
     } else if (starts(sql, "SELECT holdfast.advance(")) {
         return run_advance(x, sql);
     } else if (starts(sql, "SELECT holdfast.change_orders($1, $2, $3::holdfast.order_status[], $4, "
-                           "$5, $6, $7, $8)")) {
+                           "$5, $6, $7, $8, $9)")) {
         return run_change_orders(x);
     } else if (starts(sql, "SELECT holdfast.put_eligibilities($1, $2, $3, $4, $5, $6, $7)")) {
         return run_put_eligibilities(x);

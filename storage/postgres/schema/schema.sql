@@ -211,7 +211,8 @@ CREATE TABLE IF NOT EXISTS holdfast.shipments (
                                      -- platform.
     PRIMARY KEY (sku, sequence)
 );
-CREATE INDEX IF NOT EXISTS shipments_order ON holdfast.shipments (order_id, sku);
+CREATE INDEX IF NOT EXISTS shipments_order ON holdfast.shipments (order_id);
+CREATE INDEX IF NOT EXISTS shipments_total ON holdfast.shipments (sku) WHERE order_id IS NULL;
 
 -- The history of each sale. A change to several offers has one row per offer, all with the same `version`.
 CREATE TABLE IF NOT EXISTS holdfast.sale_changes (

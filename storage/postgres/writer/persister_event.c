@@ -167,6 +167,7 @@ size_t persister_event_write(const struct event_view *e, void *block)
         .lapsed = e->lapsed,
         .rehearsal = e->rehearsal,
         .has_texts = e->has_texts,
+        .has_extras = e->has_extras,
         .review = (uint8_t)e->review,
         .shipment = (uint8_t)e->shipment,
         .pay_by_ms = e->use_by_ms,

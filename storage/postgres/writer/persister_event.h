@@ -47,8 +47,9 @@ struct persister_event {
     bool lapsed;    /* an eligibility was not used in time */
     bool rehearsal; /* of an eligibility */
     bool restocked;
-    bool goodwill;  /* of a refund */
-    bool has_texts; /* the order has, or had, more texts than its reference */
+    bool goodwill;   /* of a refund */
+    bool has_texts;  /* the order has, or had, more texts than its reference */
+    bool has_extras; /* the order has, or had, extras */
     uint8_t lines_count;
     uint8_t review;   /* enum payment_review */
     uint8_t shipment; /* enum shipment_cause; also set for EVENT_STOCK_SHIPMENT_IMPORTED */

@@ -45,8 +45,8 @@ static const char *const copy_sql[COPY_COUNT] = {
 static const char *const copy_described_sql =
     "COPY holdfast.payments (sequence, shard, order_id, amount, log_index, received_at, "
     "currency, outcome, payment_id, reason, event_id, paid_at) FROM STDIN (FORMAT binary)";
-const char *const persister_change_orders_sql =
-    "SELECT holdfast.change_orders($1, $2, $3::holdfast.order_status[], $4, $5, $6, $7, $8)";
+#define CHANGE_ORDERS_SQL                                                                          \
+    "SELECT holdfast.change_orders($1, $2, $3::holdfast.order_status[], $4, $5, $6, $7, $8"
 const char *const persister_put_eligibilities_sql =
     "SELECT holdfast.put_eligibilities($1, $2, $3, $4, $5, $6, $7)";
 
@@ -455,18 +455,19 @@ static void put_outbox(struct text *t, const uint8_t cluster_id[16],
     grow_to(t, field_time(at, e->time_ms));
 }
 
-/* Parameters of persister_change_orders_sql. The third has no binary form: an enum's type is only
+/* Parameters of persister_rows_change_sql. The third has no binary form: an enum's type is only
  * known to the database. */
-static void put_changes(struct persister_parameters *p, const struct persister_merge *m)
+static void put_changes(struct persister_parameters *p, const struct persister_merge *m,
+                        bool with_closed)
 {
     static const uint32_t types[] = {OID_INT8_ARRAY, OID_INT4_ARRAY,        0,
                                      OID_INT8_ARRAY, OID_TIMESTAMPTZ_ARRAY, OID_INT8_ARRAY,
-                                     OID_BOOL_ARRAY, OID_TEXT_ARRAY};
-    static const uint32_t elements[] = {OID_INT8,        OID_INT4, 0,        OID_INT8,
-                                        OID_TIMESTAMPTZ, OID_INT8, OID_BOOL, OID_TEXT};
+                                     OID_BOOL_ARRAY, OID_TEXT_ARRAY,        OID_BOOL_ARRAY};
+    static const uint32_t elements[] = {OID_INT8, OID_INT4, 0,        OID_INT8, OID_TIMESTAMPTZ,
+                                        OID_INT8, OID_BOOL, OID_TEXT, OID_BOOL};
     struct text *v = p->values;
     p->count = 0;
-    p->parameters = ARRAY_COUNT(types);
+    p->parameters = (int)ARRAY_COUNT(types) - (with_closed ? 0 : 1);
     for (int i = 0; i < p->parameters; i++) {
         array_begin(p, i, types[i]);
     }
@@ -493,6 +494,11 @@ static void put_changes(struct persister_parameters *p, const struct persister_m
             append_str(&v[7], reason);
         } else {
             append_null(&v[7]);
+        }
+        if (with_closed && order_fields_have(x->last->fields, ORDER_FIELD_EXCHANGES_CLOSED)) {
+            append_bool(&v[8], true);
+        } else if (with_closed) {
+            append_null(&v[8]);
         }
     }
     for (int i = 0; i < p->parameters && p->count > 0; i++) {
@@ -648,7 +654,7 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     r->described = any_described(events, count);
     r->migration = r->described ? SCHEMA_PAYMENTS : SCHEMA_OLDEST;
     choose_order_columns(r, m);
-    need_migration(r, persister_totals_write(&r->later, m, r->has_batches, &r->json));
+    need_migration(r, persister_totals_write(r));
     if (persister_shipments_write(&r->later, events, count, &r->json)) {
         need_migration(r, SCHEMA_SHIPMENTS);
     }
@@ -682,7 +688,7 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     for (int i = 0; i < COPY_COUNT; i++) {
         copy_end(&r->copies[i]);
     }
-    put_changes(&r->change_orders, m);
+    put_changes(&r->change_orders, m, r->changes_close_exchanges);
     put_eligibilities(&r->put_eligibilities, m);
 }
 
@@ -691,6 +697,11 @@ const char *persister_rows_copy_sql(const struct persister_rows *r, enum persist
     return copy == COPY_ORDERS                     ? text_cstring(&r->orders_sql)
            : copy == COPY_PAYMENTS && r->described ? copy_described_sql
                                                    : copy_sql[copy];
+}
+
+const char *persister_rows_change_sql(const struct persister_rows *r)
+{
+    return r->changes_close_exchanges ? CHANGE_ORDERS_SQL ", $9)" : CHANGE_ORDERS_SQL ")";
 }
 
 void persister_rows_init(struct persister_rows *r)

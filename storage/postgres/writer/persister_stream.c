@@ -318,6 +318,7 @@ void stream_build(struct stream *s, const struct persister_event *const *events,
         uint32_t first = s->offsets[run->first_shard], end = s->offsets[run->end_shard];
         write_begin(s, run, w, &run->begin[slot]);
         rows->has_batches = s->schema >= SCHEMA_BATCHES && s->shards <= BATCHED_SHARDS_MAX;
+        rows->changes_close_exchanges = s->schema >= SCHEMA_SHIPMENTS;
         persister_rows_build(rows, s->cluster_id, s->sorted + first, end - first);
         if (count > 0 && events[0]->sequence <= s->missing_until) {
             persister_missing_write(&rows->missing, rows->merge, s->sorted + first, end - first);
@@ -407,7 +408,7 @@ static void run_advance(struct stream *s, struct lane_run *run, uint64_t now_ms)
         }
     } else if (run->step == RUN_BEGIN && changes) {
         run->step = RUN_CHANGES;
-        lane_query_parameters(&run->lane, persister_change_orders_sql, &rows->change_orders,
+        lane_query_parameters(&run->lane, persister_rows_change_sql(rows), &rows->change_orders,
                               now_ms);
     } else if (run->step <= RUN_CHANGES && eligibilities) {
         run->step = RUN_ELIGIBILITIES;

@@ -6,6 +6,7 @@
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister_json.h"
+#include "storage/postgres/writer/persister_merge.h"
 
 static void put_total(struct text *json, const struct persister_event *e)
 {
@@ -33,17 +34,28 @@ static void put_details(struct text *json, const struct persister_event *e)
     }
 }
 
-uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m, bool has_batches,
-                                struct text *json)
+/* Whether change_orders leaves something of this event's order unwritten. Its last extra may have been removed. */
+static bool has_total(const struct persister_rows *r, const struct persister_event *e)
 {
+    uint32_t fields = e->fields & ~order_fields_up_to(SCHEMA_TOTALS - 1);
+    if (r->changes_close_exchanges) {
+        fields &= ~(1U << ORDER_FIELD_EXCHANGES_CLOSED);
+    }
+    return fields != 0 || e->has_extras;
+}
+
+uint32_t persister_totals_write(struct persister_rows *r)
+{
+    const struct persister_merge *m = r->merge;
+    struct text *sql = &r->later, *json = &r->json;
     uint32_t migration = 0;
     text_clear(json);
     for (size_t i = 0; i < m->orders_count; i++) {
         const struct merged *order = &m->orders[i];
         const struct persister_event *last = order->last;
-        bool needs_total = order->placed == NULL && last->migration >= SCHEMA_TOTALS;
-        bool needs_refund = has_batches && merged_needs_refund(order);
-        bool needs_details = has_batches && merged_needs_details(order);
+        bool needs_total = order->placed == NULL && has_total(r, last);
+        bool needs_refund = r->has_batches && merged_needs_refund(order);
+        bool needs_details = r->has_batches && merged_needs_details(order);
         if (!needs_total && !needs_refund && !needs_details) {
             continue;
         }

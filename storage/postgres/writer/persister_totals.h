@@ -5,12 +5,10 @@
 #ifndef STORAGE_PERSISTER_TOTALS_H
 #define STORAGE_PERSISTER_TOTALS_H
 
-#include "base/text.h"
-#include "storage/postgres/writer/persister_merge.h"
+#include "storage/postgres/writer/persister_rows.h"
 
-/* Appends it, to follow holdfast.change_orders. json: scratch. Returns the migration that has all of its columns, because an
+/* Appends it to r->later, for the orders in r->merge. Returns the migration that has all of its columns, because an
  * older function would ignore the others; 0: no order needs it. */
-uint32_t persister_totals_write(struct text *sql, const struct persister_merge *m, bool has_batches,
-                                struct text *json);
+uint32_t persister_totals_write(struct persister_rows *r);
 
 #endif

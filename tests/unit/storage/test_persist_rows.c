@@ -726,6 +726,35 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
     persister_rows_close(&rows);
 }
 
+/* Every shipment closes exchanges, and put_totals would write each order's row a second time. */
+static void test_a_change_closes_exchanges(void **unused)
+{
+    (void)unused;
+    struct persister_rows rows;
+    persister_rows_init(&rows);
+    count = 0;
+    struct event_view v = add(EVENT_ORDER_PAID, 1, ORDER_PAID, 2);
+    v.order.exchanges_closed = true;
+    keep(&v);
+    persister_rows_build(&rows, cluster, events, count);
+    assert_int_equal(rows.change_orders.parameters, 8);
+    assert_non_null(strstr(text_cstring(&rows.later), "\"exchanges_closed\":true"));
+
+    rows.changes_close_exchanges = true;
+    persister_rows_build(&rows, cluster, events, count);
+    assert_int_equal(rows.change_orders.parameters, 9);
+    const struct text *closed = &rows.change_orders.values[8];
+    assert_memory_equal(closed->data + closed->len - 5, "\0\0\0\1\1", 5);
+    assert_int_equal(rows.later.len, 0);
+
+    count = 0;
+    v.has_extras = true; /* The last one was removed. */
+    keep(&v);
+    persister_rows_build(&rows, cluster, events, count);
+    assert_non_null(strstr(text_cstring(&rows.later), "\"exchanges_closed\":true"));
+    persister_rows_close(&rows);
+}
+
 static void test_shipments(void **unused)
 {
     (void)unused;
@@ -780,6 +809,7 @@ int main(void)
         cmocka_unit_test(test_details),
         cmocka_unit_test(test_largest_order),
         cmocka_unit_test(test_every_optional_field_reaches_event_and_row),
+        cmocka_unit_test(test_a_change_closes_exchanges),
         cmocka_unit_test(test_shipments),
         cmocka_unit_test(test_event_id),
     };

@@ -58,10 +58,10 @@ BEGIN
 END $$;
 
 -- Changes of orders that are already there, one per order, only ever forward. Of an order that is refunded everything is. If a
--- payment is still under way, exchanges are still closed, or the strike stays, put_totals says so afterwards.
+-- payment is still under way or the strike stays, put_totals says so afterwards. closed has the column exchanges_closed.
 CREATE OR REPLACE FUNCTION holdfast.change_orders(
     ids bigint[], shards integer[], statuses holdfast.order_status[], versions bigint[], times timestamptz[],
-    indexes bigint[], restocks boolean[], reasons text[]) RETURNS void
+    indexes bigint[], restocks boolean[], reasons text[], closed boolean[]) RETURNS void
 LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET jit = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
 DECLARE
@@ -70,11 +70,11 @@ DECLARE
 BEGIN
     UPDATE holdfast.orders o
         SET status = c.status, version = c.version, changed_at = c.time, changed_index = c.index, payment_pending = NULL,
-            exchanges_closed = NULL, strike_id = NULL, restocked = coalesce(c.restocked, o.restocked),
+            exchanges_closed = c.closed, strike_id = NULL, restocked = coalesce(c.restocked, o.restocked),
             reason = CASE WHEN c.restocked IS NULL THEN o.reason ELSE c.reason END, -- of the last refund
             refunded_amount = CASE WHEN c.status = 'refunded' THEN o.amount ELSE o.refunded_amount END
-        FROM unnest(ids, shards, statuses, versions, times, indexes, restocks, reasons)
-            AS c(id, shard, status, version, time, index, restocked, reason)
+        FROM unnest(ids, shards, statuses, versions, times, indexes, restocks, reasons, closed)
+            AS c(id, shard, status, version, time, index, restocked, reason, closed)
         WHERE o.id = ANY (ARRAY[c.id]) AND o.shard = c.shard AND holdfast.is_within(o.shard, span) AND o.version < c.version;
     GET DIAGNOSTICS touched = ROW_COUNT;
     IF touched <> cardinality(ids) THEN
@@ -87,6 +87,15 @@ BEGIN
             WHERE c.status = 'refunded' AND l.order_id = ANY (ARRAY[c.id]) AND l.shard = c.shard
               AND holdfast.is_within(l.shard, span);
     END IF;
+END $$;
+
+-- For nodes of earlier releases, which close exchanges with put_totals.
+CREATE OR REPLACE FUNCTION holdfast.change_orders(
+    ids bigint[], shards integer[], statuses holdfast.order_status[], versions bigint[], times timestamptz[],
+    indexes bigint[], restocks boolean[], reasons text[]) RETURNS void
+LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM holdfast.change_orders(ids, shards, statuses, versions, times, indexes, restocks, reasons, NULL);
 END $$;
 
 -- Of orders that the same transaction has written. totals: an array of objects, whose keys are columns. An absent key stands for
