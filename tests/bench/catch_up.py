@@ -5,12 +5,13 @@ Three nodes and a gateway run on this machine, without PostgreSQL. After --recor
 orders a second runs through these turns in each round:
 
   before   All three nodes run.
+  sent     The leader sends its checkpoint to holdfastctl, as it does to a node on another host.
   deleted  A follower is down, and its files are deleted. Nothing catches up.
-  apart    That follower catches up in --memory-dir, which stands in for a disk of its own.
-  shared   It catches up again, on the disk of the other nodes.
+  apart    That follower catches up in --memory-dir and at idle priority, which stand in for a host of its own.
+  shared   It catches up again, on the disk and the cores of the other nodes.
 
-Nothing else should run on the machine. The exit status is 1 after a wrong outcome or an election, or if the p99 of
-`apart` is above --factor times that of `before`. With --factor 0, only a wrong outcome counts.
+Nothing else should run on the machine. The exit status is 1 after a wrong outcome or an election, or if a ratio to `before` is
+above RATIO_MAX. The limit of the p99 applies to `sent`, because a follower on this machine still takes cores from the others.
 """
 import argparse
 import concurrent.futures
@@ -30,6 +31,7 @@ from cluster import Cluster  # noqa: E402
 
 FILL_RATE = 10000
 WARMUP_S = 1.5  # holdfast-bench measures after its first second
+RATIO_MAX = {("sent", "p99"): 1.5, ("apart", "p999"): 2}
 
 
 class Bench:
@@ -85,9 +87,16 @@ def delete(folder):
     os.sync()
 
 
-def catch_up(node, transfers):
+def send_checkpoint(cluster, memory_dir):
+    with tempfile.TemporaryDirectory(dir=memory_dir) as memory:
+        cluster.ctl("snapshot", "save", f"{memory}/snapshot", "--newest", "--node", str(cluster.leader().id))
+
+
+def catch_up(node, transfers, policy):
     begun = time.monotonic()
     node.start()
+    for thread in os.listdir(f"/proc/{node.process.pid}/task"):  # Later threads inherit it.
+        os.sched_setscheduler(int(thread), policy, os.sched_param(0))
     line = wait_said(node, r"install: loaded .*mb=([\d.]+)")
     wait_said(node, r"the log is whole")
     transfers.append({"mb": float(line[1]), "caught_up_s": time.monotonic() - begun})
@@ -95,15 +104,16 @@ def catch_up(node, transfers):
 
 def run_round(bench, o, node, transfers):
     on_disk = node.dir
-    turns = {"before": latency_during(bench, o, lambda: None)}
+    turns = {"before": latency_during(bench, o, lambda: None),
+             "sent": latency_during(bench, o, lambda: send_checkpoint(bench.cluster, o.memory_dir))}
     node.kill()
+    turns["deleted"] = latency_during(bench, o, lambda: delete(on_disk))
     with tempfile.TemporaryDirectory(dir=o.memory_dir) as memory:
-        turns["deleted"] = latency_during(bench, o, lambda: delete(on_disk))
         node.dir = f"{memory}/node"
-        turns["apart"] = latency_during(bench, o, lambda: catch_up(node, []))
+        turns["apart"] = latency_during(bench, o, lambda: catch_up(node, [], os.SCHED_IDLE))
         node.kill()
     node.dir = on_disk
-    turns["shared"] = latency_during(bench, o, lambda: catch_up(node, transfers))
+    turns["shared"] = latency_during(bench, o, lambda: catch_up(node, transfers, os.SCHED_OTHER))
     return turns
 
 
@@ -126,7 +136,7 @@ def main():
     parser.add_argument("--memory-dir", default="/dev/shm")
     parser.add_argument("--catch-up-rate", default="64MiB")
     parser.add_argument("--trailing", type=int, default=8192)
-    parser.add_argument("--factor", type=float, default=1.5)
+    parser.add_argument("--no-limits", action="store_true", help="fail only after a wrong outcome")
     o = parser.parse_args()
     room = str(o.records * 3 + 1000000)
     options = ("--catch-up-rate", o.catch_up_rate, "--trailing-entries", str(o.trailing), "--checkpoint-interval", "10s",
@@ -148,8 +158,8 @@ def main():
         result |= {turn: summarize(rounds, turn) for turn in rounds[0]}
         result |= {"elections": sum(after[k] != terms[k] for k in after), "digests_equal": len(set(c.digests().values())) == 1}
     print(json.dumps(result, indent=2))
-    slow = result["elections"] != 0 or result["apart"]["p99"]["ratio"] > o.factor
-    wrong = not result["digests_equal"] or (o.factor > 0 and slow)
+    slow = result["elections"] != 0 or any(result[turn][name]["ratio"] > most for (turn, name), most in RATIO_MAX.items())
+    wrong = not result["digests_equal"] or (slow and not o.no_limits)
     sys.exit(1 if wrong else 0)
 
 

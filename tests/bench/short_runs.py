@@ -59,7 +59,7 @@ RUNS = {
                  "build-demo/tests/bench/log_bench -d EMPTY -s 16384 -w 8 -t 8":
                      "BUILD/tests/bench/log_bench -d EMPTY -s 16384 -w 8 -t 1",
                  "tests/bench/catch_up.py build-demo":
-                     "tests/bench/catch_up.py BUILD --records 100 --rate 200 --rounds 1 --slice 1 --trailing 64 --factor 0"},
+                     "tests/bench/catch_up.py BUILD --records 100 --rate 200 --rounds 1 --slice 1 --trailing 64 --no-limits"},
 }
 
 
