@@ -291,7 +291,10 @@ def run_commands_of(stage, path, sale="launch", sku="phone-x"):
     for command in commands:
         done = subprocess.run(["bash", "-c", command], env=environment, capture_output=True, text=True, timeout=60)
         assert done.returncode == 0, (command, done.stderr)
-        results.append((command, json.loads(done.stdout or "{}")))
+        response = json.loads(done.stdout or "{}")
+        if "order_id" in response:
+            environment["ORDER"] = response["order_id"]
+        results.append((command, response))
     return results
 
 
@@ -312,7 +315,7 @@ def test_commands_of_the_ordering_guide(stage):
     results = run_commands_of(stage, "guides/ordering.md", "guide-sale", "guide-sku")
     eligibility, placed, by_id, listed, request, sku = (response for _, response in results)
     assert (sku["reserved"], eligibility["granted"], placed["status"]) == (1, True, "pending_payment"), results
-    assert by_id.get("subject") == "order" or "order_id" in by_id, by_id  # the guide's order id is only an example
+    assert by_id["order_id"] == placed["order_id"], by_id
     assert [order["order_id"] for order in listed["items"]] == [placed["order_id"]], listed
     assert (request["state"], request["order_id"]) == ("placed", placed["order_id"]), request
 
