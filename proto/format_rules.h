@@ -42,7 +42,7 @@
     RULE(WITHHELD_UNITS_ARE_COUNTED, 9, "SKUs do not show their withheld units, and a stock count after a restore needs PostgreSQL") \
     RULE(ACCEPTED_LOSS_IS_RECORDED, 9, "after persist accept-loss, outdated rows of PostgreSQL can put units on sale twice") \
     RULE(SHELF_IS_KNOWN,            9, "there are no shipments, units on hand or floors, and a confirmation does not report missing units") \
-    RULE(RECALL_IS_NOT_AUDITED,     9, "a change to an order that has left memory also leaves an audit entry with ARCHIVE_AWAY")
+    RULE(RECALL_IS_NOT_AUDITED,     9, "a change to an order that has left memory can also leave an audit entry with ARCHIVE_AWAY")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,

@@ -192,7 +192,7 @@ bool recalls_hold(struct recalls *r, const struct command *c)
     static struct order_view view;
     const struct group *g = r->group;
     uint64_t order = command_order(c);
-    if (order == 0) {
+    if (order == 0 || c->kind == COMMAND_NOTE) {
         return false;
     }
     /* A user's command goes through the log first, where recalls_answer can refuse a stranger. */
@@ -200,6 +200,9 @@ bool recalls_hold(struct recalls *r, const struct command *c)
                         engine_order_is_archived(g->engine, order);
     if (!needs_recall && r->wanted + r->reading == 0) {
         return false;
+    }
+    if (engine_knows_key(g->engine, c->scope, c->key)) {
+        return false; /* Its stored reply needs no order. */
     }
     struct recall *x = place_of(r, order);
     if (x == NULL) {

@@ -68,6 +68,13 @@ bool engine_order_is_archived(const struct engine *e, uint64_t order)
     return is_archived && order != in_memory;
 }
 
+bool engine_knows_key(const struct engine *e, struct str scope, struct str key)
+{
+    (void)e;
+    (void)scope;
+    return str_equal(key, STR_LITERAL("answered"));
+}
+
 bool engine_order_predates_loss(const struct engine *e, uint64_t order)
 {
     (void)e;
@@ -368,7 +375,24 @@ static void test_recall_begins_before_the_log(void **state)
     assert_false(recalls_hold(f->recalls, &ship));
 }
 
-/* The command must reach the log to learn of the failure, or to get the stored reply for its idempotency key. */
+static void test_replays_and_notes_need_no_order(void **state)
+{
+    struct fixture *f = *state;
+    struct command ship = {.kind = COMMAND_ORDER_SHIP, .order_ship = {.order = ORDER}};
+    struct command replay = ship;
+    replay.key = STR_LITERAL("answered");
+    struct command note = {.kind = COMMAND_NOTE, .note = {.order = ORDER}};
+    is_archived = true;
+    for (unsigned reads = 0; reads <= 1; reads++) { /* before and during its recall */
+        assert_false(recalls_hold(f->recalls, &replay));
+        assert_false(recalls_hold(f->recalls, &note));
+        recalls_turn(f->recalls);
+        assert_int_equal(asked.count, reads);
+        assert_true(recalls_hold(f->recalls, &ship));
+    }
+}
+
+/* The command must reach the log to learn of the failure. */
 static void test_failed_recall_holds_nothing(void **state)
 {
     struct fixture *f = *state;
@@ -520,6 +544,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_waiting_for_a_place, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_recall_begins_before_the_log, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_replays_and_notes_need_no_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_failed_recall_holds_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_such_order, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_none_has_left, set_up, tear_down),
