@@ -22,7 +22,7 @@
 #define FORMAT_NEWEST  9u
 /* The newest format whose layout is final. A later one, up to FORMAT_NEWEST, is still in the making:
  * tests put it in force, but the release may read its data differently or not at all. */
-#define FORMAT_RELEASED 8u
+#define FORMAT_RELEASED 9u
 _Static_assert(FORMAT_OLDEST <= FORMAT_RELEASED && FORMAT_RELEASED <= FORMAT_NEWEST, "a range");
 _Static_assert(FORMAT_OLDEST == FORMAT_INITIAL,
                "a program that drops format 1 must know what a new cluster begins with");

@@ -4,4 +4,4 @@ first_format = executable('holdfastd', files('../../server/main.c', '../../serve
   c_args: '-DBEGINNING_FORMAT=FORMAT_INITIAL', dependencies: [server_dep])
 subdir('5')
 subdir('7')
-subdir('9')
+subdir('8')

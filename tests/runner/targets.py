@@ -7,7 +7,7 @@ from typing import Any
 
 from stages import Build, Run, Stage
 
-EARLIER_FORMATS = ("tests/first_format/holdfastd", "tests/first_format/5/holdfastd", "tests/first_format/7/holdfastd")
+EARLIER_FORMATS = tuple(f"tests/first_format/{folder}holdfastd" for folder in ("", "5/", "7/", "8/"))
 
 
 def introspect(build: Build, what: str) -> Any:

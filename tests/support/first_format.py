@@ -1,9 +1,9 @@
-"""Clusters in data format 1, 5, 7 or 9: a new one of the real holdfastd is in the newest released format.
+"""Clusters in data format 1, 5, 7 or 8: a new one of the real holdfastd is in the newest released format.
 tests/first_format/meson.build makes the programs."""
 import os
 import pathlib
 
-FOLDERS = {1: "tests/first_format", 5: "tests/first_format/5", 7: "tests/first_format/7", 9: "tests/first_format/9"}
+FOLDERS = {1: "tests/first_format", 5: "tests/first_format/5", 7: "tests/first_format/7", 8: "tests/first_format/8"}
 
 
 def folder(build: str | os.PathLike[str], data_format: int = 1) -> pathlib.Path:

@@ -49,4 +49,4 @@ test('restore-drill', system_python, suite: 'faults', priority: 1, timeout: 600,
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
 test('restore-drill-format-9', system_python, suite: 'chaos', timeout: 600,
   args: [files('restore_drill.py'), meson.project_build_root(), '--format-9'],
-  depends: [format_9, holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
+  depends: [format_8, holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
