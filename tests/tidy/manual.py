@@ -34,7 +34,8 @@ SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credenti
 FORMAT_RULE = re.compile(r'RULE\((\w+), +(\d+), "([^"]*)"')
 # Also matches "formats before 6" and "[data format](upgrade.md) 6", but not the anchor "#limitations-of-format-6".
 NUMBERED_FORMAT = re.compile(r"\bformats?(\]\([^)]*\))? ((before|after|from|to|up to|raise --to) )?\d+\b", re.IGNORECASE)
-PAGES_ABOUT_FORMATS = ("docs/reference/compatibility.md", "docs/operations/upgrade.md", "docs/internals/design/engine.md")
+PAGES_ABOUT_FORMATS = ("docs/reference/compatibility.md", "docs/reference/upgraded-clusters.md", "docs/operations/upgrade.md",
+                       "docs/internals/design/engine.md")
 
 Line = tuple[str, str]  # The place as path:line, and the text.
 
@@ -125,7 +126,7 @@ def exposed_secrets(lines: list[Line]) -> Iterator[str]:
 
 def format_rules(root: pathlib.Path) -> Iterator[str]:
     """Each rule's former behaviour must be among the limitations of the format before it, in the words of the table."""
-    page = "docs/reference/compatibility.md"
+    page = "docs/reference/upgraded-clusters.md"
     sections = (root / page).read_text().replace("`", "").lower().split("\n### ")
     for name, since, before in FORMAT_RULE.findall((root / "proto/format_rules.h").read_text()):
         heading = f"limitations of format {int(since) - 1}"
@@ -138,7 +139,7 @@ def numbered_formats(lines: list[Line]) -> Iterator[str]:
     for place, line in lines:
         is_checked = place.startswith(("docs/", "README.md")) and not place.startswith(PAGES_ABOUT_FORMATS)
         if is_checked and NUMBERED_FORMAT.search(line):
-            yield f"{place}: this names a data format by number; move the difference to docs/reference/compatibility.md"
+            yield f"{place}: this names a data format by number; move the difference to docs/reference/upgraded-clusters.md"
 
 
 def main() -> int:

@@ -56,16 +56,6 @@ def read_steps(markdown):
     return steps
 
 
-def read_tutorial_steps():
-    """Until the next release, the tutorial sends its reader to another page to raise the data format."""
-    before, link, after = TUTORIAL.read_text().partition("(operations/upgrade.md#try-the-next-data-format)")
-    if not link:
-        return read_steps(before)
-    upgrade = (harness.ROOT / "docs/operations/upgrade.md").read_text()
-    raise_format = read_steps(upgrade.partition("### Try the next data format")[2])[0]
-    return [*read_steps(before), raise_format, *read_steps(after)]
-
-
 def save_programs(markdown, folder):
     """Saves each Python block under the name in its first line, as the reader does. Returns the page without them."""
     program = re.compile(r"^```python\n(# (\S+) .*?)^```$", re.MULTILINE | re.DOTALL)
@@ -187,7 +177,7 @@ def test_commands():
         for name, target in {".demo": "demo", "build-demo": BUILD, "examples": harness.ROOT / "examples"}.items():
             os.symlink(target, os.path.join(folder, name))
         follow(README, read_steps(README.read_text()), folder)
-        *steps, stop = read_tutorial_steps()
+        *steps, stop = read_steps(TUTORIAL.read_text())
         follow(TUTORIAL, steps, folder)
         shell, = (step.commands for step in steps if "post() {" in step.commands)
         follow_carts_and_drops(folder, shell)
