@@ -334,7 +334,7 @@ STATE = (
     Problem("DRAW_LIST_GONE", 410, "The draw's list of entries is no longer available",
             cause="The draw's entries have left the cluster's memory, and PostgreSQL does not have their list. The cluster runs "
                   "without PostgreSQL, or the entries left memory under an [older data "
-                  "format](compatibility.md#older-data-formats). This says nothing about the fairness of the draw.",
+                  "format](upgraded-clusters.md#older-data-formats). This says nothing about the fairness of the draw.",
             solution="[Verify the draw](../guides/waiting-line.md#verify-a-draw) with a copy of the list that was downloaded "
                      "earlier. The draw still shows its seal and its value."),
     Problem("DENYLISTED", 403, "The user is on the denylist",
@@ -616,7 +616,7 @@ STATE = (
                         ctl="holdfastctl cluster format")}, result=44,
             cause="The request changes the stock, `floor` or `low_units` of a SKU that is made of parts. Or it enters a "
                   "waiting line or draw for a SKU that has several different parts, and the cluster has "
-                  "an [older data format](compatibility.md#older-data-formats).",
+                  "an [older data format](upgraded-clusters.md#older-data-formats).",
             solution="Change the stock of the parts. For a waiting line or draw, raise the data format, or sell this SKU "
                      "without one."),
     Problem("LEASE_HELD", 409, "Another owner holds the lease",

@@ -8,7 +8,7 @@ import tempfile
 TREE = {
     "docs/reference/cli.md": "# holdfastctl\n`--timeout`\n### holdfastctl sku put\n`--title`\n### holdfastctl status\n",
     "docs/a.md": "# Disk full\n",
-    "docs/reference/compatibility.md": "# Formats\n### Limitations of format 6\n- A `pause` ends a hold.",
+    "docs/reference/upgraded-clusters.md": "# Formats\n### Limitations of format 6\n- A `pause` ends a hold.",
     "proto/format_rules.h": 'RULE(PAUSE, 7, "a pause ends a hold")',
     "tests/fuzz/fuzz_a.c": "",
     ".gitignore": "dist/",
@@ -41,7 +41,7 @@ CASES = [
     ("docs/guides/b.md", "Gifts need [data format](a.md#disk-full) 7.", "a data format by number"),
     ("docs/guides/b.md", "Formats before 7 have no gifts.", "a data format by number"),
     ("README.md", "First run `cluster format raise --to 7`.", "a data format by number"),
-    ("docs/guides/b.md", "[Older data formats](compatibility.md#limitations-of-format-6) have no gifts.", None),
+    ("docs/guides/b.md", "[Older data formats](upgraded-clusters.md#limitations-of-format-6) have no gifts.", None),
     ("docs/operations/upgrade.md", "Raise the data format to 7.", None),
     ("tests/golden/README.md", "These files are in format 7.", None),
 ]

@@ -20,7 +20,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 INTRODUCTION = """# Routes
 
 This page describes every route of `holdfast-gateway`. The [HTTP API reference](http-api.md) has the rules that they share. \
-A cluster with an [older data format](compatibility.md#older-data-formats) lacks some features.
+A cluster with an [older data format](upgraded-clusters.md#older-data-formats) lacks some features.
 
 - **Callers** are [roles of API keys](http-api.md#authentication), or `user` for a user token, which gives access only to \
 that user's data.

@@ -159,7 +159,7 @@ def change_paid_orders(shop: Orders, sale: str) -> None:
     assert (handed["user_id"], handed["status"], handed["amount"]) == ("friend", "paid", 0), handed
     assert shop.sold() == (small - 1, large + 1)
     assert shop.report(f"{sale}-disputed", type="payment.refunded", refunded_amount=0, as_of=DISPUTED + 1)["status"] == "paid"
-    # Only PostgreSQL knows that a chargeback of format 4 took the unit: see "After raising" in compatibility.md.
+    # Only PostgreSQL knows that a chargeback of format 4 took the unit: see "After raising" in upgraded-clusters.md.
     assert shop.sold() == (small - 1 + (sale == "past"), large + 1)
     shop.audit()
 

@@ -134,7 +134,7 @@ static enum ctl_exit warn_of_crossed_formats(struct ctl *ctl, uint64_t to)
         warn_of_format(format);
     }
     if (from < to) {
-        ctl_say("all differences are in docs/reference/compatibility.md#older-data-formats");
+        ctl_say("all differences are in docs/reference/upgraded-clusters.md");
     }
     return CTL_OK;
 }

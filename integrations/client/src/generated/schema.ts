@@ -1220,7 +1220,7 @@ export interface paths {
          *     - In such a cluster, another count under the same key can be mistaken for a retry.
          *
          *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
-         *     its response has their number in `held_back`. In an older data format (docs/reference/compatibility.md), that number
+         *     its response has their number in `held_back`. In an older data format (docs/reference/upgraded-clusters.md), that number
          *     comes from PostgreSQL, and a count can get 503 `ARCHIVE_AWAY` while PostgreSQL is unavailable.
          */
         post: operations["countStock"];
