@@ -41,7 +41,6 @@ def check(what: str, found: str, expected: str) -> None:
 class HoldfastShop:
     def __init__(self, system: Holdfast, skus: int) -> None:
         self.system, self.skus, self.chance = system, skus, random.Random(1)
-        system.cluster.demo.ctl("cluster", "format", "raise", "--to", "9", "--yes")
 
     def _send(self, requests: Iterable[Request]) -> Turn:
         """The time runs until PostgreSQL has everything."""

@@ -62,7 +62,7 @@ class System:
         self.cluster, self.stage, self.url, self.relay = cluster, cluster.stage, url, relay
         self.postmaster = int(pathlib.Path(server.dir, "data/postmaster.pid").read_text(encoding="utf-8").split()[0])
         self.numbers = itertools.count()
-        self.has_shipments = cluster.ctl_succeeds("cluster", "format", "raise", "--to", 9, "--yes")
+        self.has_shipments = cluster.ctl_json("cluster", "format")["format"] >= 9
 
     def _encode(self, request: Request) -> bytes:
         method, path, body, who = request

@@ -17,7 +17,7 @@ import { STAFF } from "./support/shop.js"
 const TOTALS_KEPT = 256
 
 const shop = await Shop.start(
-    { format5: true, nodeConfig: [`orders-max = ${TOTALS_KEPT}`], config: { stripe: { promotion_codes: true } } })
+    { format: 5, nodeConfig: [`orders-max = ${TOTALS_KEPT}`], config: { stripe: { promotion_codes: true } } })
 after(() => shop.stop())
 shop.stripe.webhooks.disturb({ seed: 1, delayMs: 30 })
 const sale = await shop.createSale({ prices: { 42: 12_000, 43: 12_000, sandal: 9000 } })

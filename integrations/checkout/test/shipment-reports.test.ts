@@ -7,7 +7,7 @@ import { GatewayProxy } from "./support/proxy.js"
 import { ROLES, StaffMember, TEAM } from "./support/staff.js"
 
 // Orders leave memory a second after their sale has closed.
-const shop = await Shop.start({ serve: false, nodeConfig: ["idempotency-retention = 1s"] })
+const shop = await Shop.start({ serve: false, format: 8, nodeConfig: ["idempotency-retention = 1s"] })
 const proxy = await GatewayProxy.start(shop.cluster.url)
 after(async () => {
     proxy.stop()

@@ -10,7 +10,7 @@ import { assertAddsUp, ROLES, StaffMember, TEAM } from "./support/staff.js"
 import { workbook } from "./support/workbook.js"
 
 const shop = await Shop.start({
-    format5: true, prefix: "/shop",
+    format: 5, prefix: "/shop",
     config: {
         ...ROLES,
         stripe: {

@@ -84,7 +84,7 @@ export async function startHoldfast(uses: "drops" | "carts", nodeConfig: string[
     await cluster.up({
         nodes: 3,
         nodeConfig,
-        format5: uses === "drops",
+        ...uses === "drops" ? { format: 5 } : {},
         gatewayConfig: [`sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}`, `checkout-url = ${SHOP}/holdfast/checkout?order={token}`],
     })
     const warehouseKey = (await ctl("key", "add", "vendure-warehouse", "warehouse")).key
@@ -96,7 +96,6 @@ export async function startHoldfast(uses: "drops" | "carts", nodeConfig: string[
         holdfast.call("listPayments", { query: { state: "to_return" } }).catch(() => undefined))
     const addresses = { url: cluster.url, apiUrl: `http://127.0.0.1:${await listen(proxy)}` }
     if (uses === "drops") return { ...addresses, key, ...dropOptions() }
-    await ctl("cluster", "format", "raise", "--to", "9", "--yes")
     await ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
     return { ...addresses, key, carts: { sale: "shop", adminUrl: addresses.apiUrl + ADMIN, warehouseKey } }
 }

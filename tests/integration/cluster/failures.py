@@ -475,7 +475,7 @@ def test_a_client_of_another_version():
         outcome = link.ask(SUBMIT, message({1: command}))[10]
         assert outcome == message({1: message({1: 5})}), outcome  # MALFORMED
         c.wait("the node has a state", lambda: c.node(1).status()["format"] != 0)
-        assert c.node(1).status()["format"] == 8
+        assert c.node(1).status()["format"] == 9
         link.close()
 
 

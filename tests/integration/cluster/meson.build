@@ -36,23 +36,26 @@ test('backup-restore', find_program('python3'), args: [files('backup_restore.py'
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
   depends: [format_7, holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
-# Restores in the newest data format: what it changes, and then all other scenarios.
-format_9_sample = []
-foreach name : ['withheld_units_are_a_figure_of_the_sku', 'the_name_of_a_key_switches_off_no_check',
+test('restore-state', find_program('python3'), args: [files('restore_state.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+
+# Restores in the previous data format: what differs most, and then all scenarios.
+format_8_sample = []
+foreach name : ['a_batch_of_counts_keeps_the_units_of_lost_orders_off_sale',
     'a_waiting_line_gets_no_turn_and_time_stands_still', 'accepted_hand_overs_and_exchanges_are_not_judged_again',
-    'carts_leave_a_delivery_to_lost_preorders', 'a_client_cannot_send_the_recovery_fields']
-  format_9_sample += 'Format9.test_' + name
+    'carts_leave_a_delivery_to_lost_preorders']
+  format_8_sample += 'Format8.test_' + name
 endforeach
-test('restore-format-9', find_program('python3'), args: [files('restore_format_9.py'), meson.project_build_root(), format_9_sample],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
-test('restore-format-9-all', find_program('python3'), args: [files('restore_format_9.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
+test('restore-format-8', find_program('python3'), args: [files('restore_format_8.py'), meson.project_build_root(), format_8_sample],
+  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+test('restore-format-8-all', find_program('python3'), args: [files('restore_format_8.py'), meson.project_build_root()],
+  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
 
 test('restore-once', find_program('python3'), args: [files('restore_once.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('restore-shelf', find_program('python3'), args: [files('restore_shelf.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('restore-stories', find_program('python3'), args: [files('restore_stories.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
@@ -76,6 +79,8 @@ test('restore-apply', find_program('python3'),
     'Applied.test_an_exchange_that_only_returns_units_is_not_blocked_by_a_price',
     'Applied.test_a_price_that_is_set_for_one_exchange_spoils_no_other', 'Interrupted.test_lost_exchanges'],
   depends: [format_7, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+test('restore-apply-all', find_program('python3'), args: [files('restore_apply.py'), meson.project_build_root(), 'Applied'],
+  depends: [first_format, format_5, format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
 
 # The continuous backup. One test: tests/integration/cluster/backup_service.py build Service.test_gap_and_damage
 test('backup-service', find_program('python3'), args: [files('backup_service.py'), meson.project_build_root()],

@@ -68,7 +68,7 @@ def test_one_command():
         nobody_leads(c)
         begun = init(c, arguments=["--confirm", "init"])
         assert begun["created"] and begun["nodes_ready"] == 3 and begun["cluster_id"] == c.id, begun
-        assert begun["format"] == 8, begun
+        assert begun["format"] == 9, begun
         stock(c, 7)
         again = init(c, says="the cluster already exists")
         assert not again["created"] and again["leader_id"] == begun["leader_id"], again

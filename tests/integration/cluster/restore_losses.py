@@ -39,6 +39,8 @@ class Losses(unittest.TestCase):
             self.cluster.holdfastd = first_format.program(BUILD, 5)
         elif "format_7" in self.id():
             self.cluster.holdfastd = first_format.program(BUILD, 7)
+        elif "Format8" in self.id():
+            self.cluster.holdfastd = first_format.program(BUILD, 8)
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
@@ -1203,7 +1205,7 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.sellable(), 3)
 
     def check_count_without_database(self, count):
-        self.assertIsNotNone(count("A", 8, None, "blind"))
+        self.assertEqual((count("A", 9, None, "blind"), self.available()), (None, 5))
 
     def count_by_tool(self, sku, units, unshipped, key):
         done = self.cluster.ctl("sku", "count", sku, units, "--idempotency-key", key, "-o", "json",
@@ -1236,9 +1238,7 @@ class Losses(unittest.TestCase):
     def test_a_batch_of_counts_keeps_the_units_of_lost_orders_off_sale(self):
         self.sold = {}
         self.check_counts(self.count_in_batch)
-        self.assertEqual(self.count_in_batch("B", 5, 2, "held"), "ARCHIVE_AWAY")  # Only held-back units are unshipped.
-        self.cluster.stage.expect(503, "POST", "/v1/skus/B/count", {"counted": 5, "unshipped": 2, "sold": 0}, who="admin",
-                                  listener="admin", key="held")
+        self.assertEqual((self.count_in_batch("B", 6, 2, "held"), self.available("B")), (None, 4))
 
     def test_sku_count_keeps_the_units_of_lost_orders_off_sale(self):
         self.check_counts(self.count_by_tool)

@@ -70,7 +70,7 @@ def test_a_copy_of_the_list_releases_nothing_again() -> None:
 
 
 def test_a_lost_order_is_shipped_or_released_once() -> None:
-    with open_shop(is_raised=False) as shop:
+    with open_shop(in_format_8=True) as shop:
         shop.save()
         shipped, released, later = shop.sell(hat=2, mug=1), shop.sell(hat=1), shop.sell(hat=3)
         losses = shop.restore()

@@ -238,7 +238,7 @@ def test_imported_shipments_reach_no_webhook() -> None:
 
 
 def test_the_raise_is_lost_too() -> None:
-    with open_shop(is_raised=False) as shop:
+    with open_shop(in_format_8=True) as shop:
         shop.sell(hat=2)
         began = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
         returned, exchanged = shop.sell(mug=3), shop.sell(mug=2)

@@ -15,6 +15,7 @@ from terminal import Terminal
 
 GUIDE = harness.ROOT / "docs/guides/kits.md"
 OPEN = "--currency EUR --opens now --closes +2h"
+LAST_MOVE = re.compile(r" +\d+\s+(MOVED +)?\d{4}-\S+Z")  # A SKU's stock version and its time differ between runs.
 
 
 class Staff:
@@ -47,7 +48,8 @@ def guide(s):
     printed = None
     for language, text in re.findall(r"^```(\w+)\n(.*?)^```$", GUIDE.read_text(), re.M | re.S):
         if language == "text":
-            assert text.splitlines() == [line.rstrip() for line in printed.splitlines()], printed
+            lines = [line.rstrip() for line in LAST_MOVE.sub("", printed).splitlines()]
+            assert LAST_MOVE.sub("", text).splitlines() == lines, printed
             continue
         for line in text.replace("\\\n", "").splitlines():
             command = line.removeprefix("holdfastctl ")

@@ -8,6 +8,7 @@ import uuid
 from typing import Any
 
 import harness  # noqa: F401
+import first_format
 from cluster import Cluster
 from ctl_case import BUILD, CLUSTER, CTL, OPEN, Case, main, start, stock, write
 from holdfastctl import FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE
@@ -274,7 +275,6 @@ class Imports(Format9):
         path = write("hold.csv", "sku,stock\nheld,9\n")
         with Cluster(BUILD, nodes=1, gateway=False) as cluster:
             warehouse = ("--cluster-key-file", cluster.link_keys.credential("warehouse/sam"))
-            cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
             cluster.ctl("sku", "import", path, "--counted-at", "now", *warehouse)
             cluster.ctl("snapshot", "save", cluster.path("snapshot"))
             node = cluster.node(1)
@@ -292,7 +292,6 @@ class Imports(Format9):
 
     def test_an_interrupted_import_names_its_time(self) -> None:
         with Cluster(BUILD, nodes=1, gateway=False) as cluster:
-            cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
             cluster.ctl("sku", "import", write("cut.csv", "sku,stock\na,9\nb,9\n"), "--counted-at", "now")
             command = ["sku", "import", write("cut.csv", "sku,stock\na,0\nb,8\n"), "--counted-at"]
             terminal = Terminal([CTL, *command, "now", "--timeout", "2s"], cluster.ctl_environment())
@@ -316,4 +315,4 @@ class Imports(Format9):
 
 
 if __name__ == "__main__":
-    main(lambda: start(1))
+    main(lambda: start(1, "--bin", first_format.folder(BUILD, 8)))

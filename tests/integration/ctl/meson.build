@@ -34,7 +34,7 @@ endforeach
 
 # Counts of the units on hand, floors and the filters of SKUs.
 test('ctl-shelf', find_program('python3'), args: [files('ctl_shelf.py'), holdfastctl],
-  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+  depends: [format_8, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
 
 # The demo's credentials and encrypted links; and what `demo up --shop` accepts.
 foreach name : ['links', 'shops']
@@ -93,13 +93,13 @@ test('ctl-rollback-format-7', find_program('python3'),
   args: [files('rollback.py'), meson.project_build_root(), '--format-7', '--except', 'three_hosts_with_the_backup',
     'three_hosts_with_the_backup_elsewhere'],
   depends: [format_7, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
-test('ctl-rollback-format-9', find_program('python3'),
-  args: [files('rollback.py'), meson.project_build_root(), '--format-9', 'hold_and_recovery', 'overruled_with_the_backup_elsewhere'],
-  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
-test('ctl-rollback-format-9-cases', find_program('python3'),
-  args: [files('rollback.py'), meson.project_build_root(), '--format-9', '--except', 'hold_and_recovery',
+test('ctl-rollback-format-8', find_program('python3'),
+  args: [files('rollback.py'), meson.project_build_root(), '--format-8', 'hold_and_recovery', 'overruled_with_the_backup_elsewhere'],
+  depends: [format_8, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
+test('ctl-rollback-format-8-cases', find_program('python3'),
+  args: [files('rollback.py'), meson.project_build_root(), '--format-8', '--except', 'hold_and_recovery',
     'overruled_with_the_backup_elsewhere'],
-  depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
+  depends: [format_8, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 

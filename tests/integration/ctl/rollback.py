@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Hosts that are put back to a copy of their disks, while PostgreSQL keeps running: the hold, and `holdfastctl recover`.
 
-Usage: rollback.py BUILD [--format-7 | --format-9] [TEST...]
+Usage: rollback.py BUILD [--format-7 | --format-8] [TEST...]
 
-With --format-7, a cluster of one host begins in that data format, as an upgraded one has it. With --format-9, every
-cluster is raised to that format before it sells.
+With either option, the clusters begin in that data format, as upgraded ones have it.
 """
 import contextlib
+import functools
 import json
 import pathlib
 import re
@@ -26,25 +26,25 @@ from recover import PLAIN, UNITS, Host, Shop
 from skips import require_postgres
 
 
-class ShopInFormat7(Shop):
+class UpgradedShop(Shop):
+    """Its clusters begin in an earlier data format."""
+
+    def __init__(self, server, name, data_format):
+        super().__init__(server, name)
+        self.data_format = data_format
+
+    def begin(self, hosts):
+        program = first_format.program(harness.build(), self.data_format)
+        with contextlib.ExitStack() as stack:
+            for host in hosts:
+                node = stack.enter_context(subprocess.Popen([program, "--config", host.dir / "node.ini"]))
+                stack.callback(node.terminate)
+            wait("the format", lambda: (hosts[0].ctl_json("cluster", "format", status=None) or {}).get("format") == self.data_format)
+
     def set_up(self, **how):
         host = super().set_up(**how)
-        with subprocess.Popen([first_format.program(harness.build(), 7), "--config", host.dir / "node.ini"]) as node:
-            try:
-                wait("format 7", lambda: (host.ctl_json("cluster", "format", status=None) or {}).get("format") == 7)
-            finally:
-                node.terminate()
+        self.begin([host])
         return host
-
-
-class ShopInFormat9(Shop):
-    pass
-
-
-def open_sale(shop, host):
-    if isinstance(shop, ShopInFormat9):
-        host.ctl("cluster", "format", "raise", "--to", 9, "--yes")
-    host.open_sale()
 
 
 def copy_disk(host):
@@ -122,7 +122,7 @@ def open_shop(shop, prepare=lambda host: None, **how):
     """Returns the host, the copy of its disk, and the result of prepare."""
     host = shop.set_up(**how)
     with host.running():
-        open_sale(shop, host)
+        host.open_sale()
         buy(host, "before")
         prepared = prepare(host)
         persist(host)
@@ -323,7 +323,7 @@ def test_last_units_sold_twice(shop):
     with database_away(shop), host.running():
         buy_both("bob")
         host.copy_backup("followed")
-    in_format_7 = isinstance(shop, ShopInFormat7)
+    in_format_7 = isinstance(shop, UpgradedShop) and shop.data_format == 7
     field, lacking = ("missing", {"A": 1}) if in_format_7 else ("oversold", {"A": 1, "B": 1})
     recover(shop, host, says=f"too few units for all of their orders: {len(lacking)}")
     with host.running():
@@ -448,7 +448,7 @@ def test_several_servers(shop):
         psql(shop.url, f"SELECT n FROM generate_series(1, 99) n WHERE holdfast.shard(n::text, 2) = {shard} LIMIT 3").split()
         for shard in (0, 1)]
     with host.running():
-        open_sale(shop, host)
+        host.open_sale()
         host.ctl("shard", "move", "1", "--to", "b")
         buy(host, before)
         persist(host)
@@ -499,8 +499,10 @@ def three_hosts(shop, *, with_backup):
     one, two, three = hosts = [Host(pathlib.Path(f"host-{n}").resolve()) for n in (1, 2, 3)]
     for n, host in enumerate(hosts, 1):
         host.set_up(f"host-{n}.bundle")
+    if isinstance(shop, UpgradedShop):
+        shop.begin(hosts)
     with two.serve(), three.serve(), one.running():
-        open_sale(shop, one)
+        one.open_sale()
         buy(one, "before")
         persist(one)
         one.copy_backup("first")
@@ -537,10 +539,10 @@ def test_three_hosts_with_the_backup_elsewhere(shop):
 def main():
     require_postgres()
     new_shop = Shop
-    for option, kind in ("--format-7", ShopInFormat7), ("--format-9", ShopInFormat9):
-        if option in sys.argv:
-            sys.argv.remove(option)
-            new_shop = kind
+    for data_format in 7, 8:
+        if f"--format-{data_format}" in sys.argv:
+            sys.argv.remove(f"--format-{data_format}")
+            new_shop = functools.partial(UpgradedShop, data_format=data_format)
     for number in 1, 2, 3:
         subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
 

@@ -87,7 +87,6 @@ operator: cluster database
 operator: snapshot save $dir/backup
 operator: shard list
 operator: order prune --older-than 1h --dry-run
-admin: cluster format raise --to 9 --yes
 warehouse support: order list --unshipped --sku mug
 warehouse support: order ship $paid --line mug=1
 warehouse support: order unship $paid --line mug=1

@@ -104,4 +104,4 @@ test('route_problems', find_program('python3'), args: [files('route_problems.py'
   suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfastctl])
 
 test('shelf_http', find_program('python3'), args: [files('shelf_http.py'), meson.project_build_root()],
-  suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfastctl])
+  suite: 'main', timeout: 300, depends: [format_8, holdfastd, holdfast_gateway, holdfastctl])

@@ -10,6 +10,7 @@ import urllib.parse
 from typing import Any
 
 import harness
+import first_format
 from clients.shop_api import Shop, expect, lines
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from gateway_harness import Answer
@@ -404,7 +405,8 @@ def test_history_with_shipments(w: Warehouse) -> None:
 
 
 def main() -> None:
-    with cluster_with_postgres(harness.build(), shop_key=True) as (cluster, _, _):
+    build = harness.build()
+    with cluster_with_postgres(build, shop_key=True, holdfastd=first_format.program(build, 8)) as (cluster, _, _):
         warehouse = Warehouse(cluster)
         check_format_8(warehouse)
         cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")

@@ -7,6 +7,7 @@ import contextlib
 import subprocess
 
 import harness
+import first_format
 from clients.times import at
 from cluster import Cluster
 from clusters.persisting import DatabaseCopy, cluster_with_postgres, persister, wait_persisted
@@ -76,8 +77,9 @@ class Shop:
 
 
 @contextlib.contextmanager
-def open_shop():
-    with cluster_with_postgres(BUILD, "--idempotency-retention", "1s", "--shards", "2") as (cluster, server, url):
+def open_shop(in_format_8=False):
+    node = first_format.program(BUILD, 8) if in_format_8 else None
+    with cluster_with_postgres(BUILD, "--idempotency-retention", "1s", "--shards", "2", holdfastd=node) as (cluster, server, url):
         yield Shop(cluster, server, url)
 
 
@@ -112,7 +114,6 @@ def check_rewritten_rows_are_not_trusted(shop, paid, restocked):
 
 def test_lost_changes_are_not_repeated():
     with open_shop() as shop:
-        shop.raise_format()
         refunded, intact, handed, unpaid = shop.sell_cart(), shop.sell_cart(), shop.sell_cart(), shop.reserve()
         kept, restocked = shop.sell_hat("ann"), shop.sell_hat("bob")
         shop.post(200, restocked, "refund")
@@ -151,7 +152,6 @@ def test_lost_changes_are_not_repeated():
 def test_shipped_units_are_rewritten():
     """Both orders stay in memory. One changes again after the loss, so its row gets the newest version without the shipment."""
     with open_shop() as shop:
-        shop.raise_format()
         orders = shop.sell_hat("ann"), shop.sell_hat("bob")
         copy = shop.copy_database()
         for order in orders:
@@ -166,7 +166,7 @@ def test_shipped_units_are_rewritten():
 
 
 def test_loss_in_format_8_is_recorded_after_the_raise():
-    with open_shop() as shop:
+    with open_shop(in_format_8=True) as shop:
         refunded, intact, handed = shop.sell_cart(), shop.sell_cart(), shop.sell_cart()
         shop.sell_cart()
         copy = shop.copy_database()
@@ -190,7 +190,7 @@ def test_loss_in_format_8_is_recorded_after_the_raise():
 
 def test_interrupted_run_is_found_on_the_nodes():
     """The run ends after it has moved the watermarks, and PostgreSQL gets no audit entries."""
-    with open_shop() as shop:
+    with open_shop(in_format_8=True) as shop:
         refunded, _ = shop.sell_cart(), shop.sell_cart()
         shop.server.sql("""CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE $$not now$$; END';
             CREATE TRIGGER skip BEFORE INSERT ON holdfast.audit_log EXECUTE FUNCTION skip()""", shop.url)
@@ -220,7 +220,7 @@ def test_interrupted_run_is_found_on_the_nodes():
 
 def test_lost_withheld_units_get_a_warning():
     """A restore in format 8 withholds a hat, and PostgreSQL loses that entry of the stock history."""
-    with open_shop() as shop:
+    with open_shop(in_format_8=True) as shop:
         snapshot, postgres = shop.cluster.path("snapshot"), ("--postgres-url", shop.url)
         wait_persisted(shop.cluster)
         shop.ctl("snapshot", "save", snapshot)
@@ -245,7 +245,6 @@ def test_lost_withheld_units_get_a_warning():
 
 def test_nothing_is_recorded_without_a_loss():
     with open_shop() as shop:
-        shop.raise_format()
         order = shop.sell_cart()
         shop.wait_for_orders_in_memory(0)
         shop.accept_loss()

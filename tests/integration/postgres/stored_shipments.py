@@ -39,7 +39,6 @@ class Shop:
         self.backup = pathlib.Path(cluster.path("backup"))
         cluster.start_backup(self.backup, *databases)
         cluster.wait("the backup has dumps without orders", lambda: len(list(self.backup.rglob("*.dump.sha256"))) == 2)
-        self.ctl("cluster", "format", "raise", "--to", "9", "--yes")
         for sku in "mug", CUP:
             self.ctl("sku", "put", sku)
             self.ctl("sku", "adjust", sku, "+50")

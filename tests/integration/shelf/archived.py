@@ -9,7 +9,6 @@ import contextlib
 import json
 
 import harness
-import first_format
 from clients.node_reads import Shop
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres, wait_persisted
@@ -79,8 +78,7 @@ def test_a_won_dispute_restores_units_as_they_were(shop: Shop) -> None:
 
 if __name__ == "__main__":
     LIMITS = [word for limit in ("orders", "users", "eligibilities") for word in (f"--{limit}-max", str(ORDERS_MAX))]
-    with cluster_with_postgres(BUILD, "--shards", "4", "--idempotency-retention", "2s", *LIMITS,
-                               holdfastd=first_format.program(BUILD, 9)) as (CLUSTER, _, URL):
+    with cluster_with_postgres(BUILD, "--shards", "4", "--idempotency-retention", "2s", *LIMITS) as (CLUSTER, _, URL):
         SHOP = Shop(CLUSTER)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))
         wait_persisted(CLUSTER)

@@ -27,7 +27,7 @@ LOW, SOLD_OUT, MISSING = 1, 2, 3
 def cluster_with_two_servers() -> Iterator[tuple[Cluster, PrivatePostgres]]:
     """Also yields the second server, which has two of the four shards."""
     with PrivatePostgres() as first, PrivatePostgres() as second:
-        cluster = Cluster(BUILD, nodes=1, holdfastd=first_format.program(BUILD, 9))
+        cluster = Cluster(BUILD, nodes=1)
         servers = pathlib.Path(cluster.path("postgres.servers"))
         servers.write_text(f"second {second.database('shop')}\n", encoding="utf-8")
         databases = ["--postgres-url", first.database("shop"), "--postgres-servers-file", str(servers)]
@@ -135,7 +135,7 @@ def test_orders_and_shipments_on_two_servers() -> None:
 
 
 def test_without_a_database() -> None:
-    with Cluster(BUILD, nodes=1, gateway=False) as cluster:
+    with Cluster(BUILD, nodes=1, gateway=False, holdfastd=first_format.program(BUILD, 8)) as cluster:
         reads = Reads(cluster)
         shop = Shop(cluster)
         shop.receive("pen", 1)

@@ -97,4 +97,4 @@ test('shipment-commands', find_program('python3'), args: [files('shipment_comman
   depends: [holdfastd, holdfastctl], suite: 'main', timeout: 120)
 
 test('shipment-import', find_program('python3'), args: [files('shipment_import.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfastctl], suite: 'main', timeout: 300)
+  depends: [format_8, holdfastd, holdfastctl], suite: 'main', timeout: 300)

@@ -20,7 +20,6 @@ class Shop:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.ctl, self.ctl_json = cluster, cluster.ctl, cluster.ctl_json
         self.warehouse = ("--cluster-key-file", cluster.link_keys.credential("warehouse/tom"))
-        self.ctl("cluster", "format", "raise", "--to", 9, "--yes")
         self.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
 
     def receive(self, sku: str, units: int) -> None:

@@ -8,6 +8,7 @@ import time
 from typing import Any
 
 import harness
+import first_format
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from holdfastctl import REFUSED, USAGE
@@ -37,9 +38,6 @@ class Shop:
         self.ctl("order", "pay", order)
         return order
 
-    def raise_format(self) -> None:
-        self.ctl("cluster", "format", "raise", "--to", 9, "--yes")
-
     def now(self) -> str:
         """A time of the cluster that is later than all earlier commands."""
         time.sleep(0.01)
@@ -61,7 +59,7 @@ def totals(report: dict[str, Any]) -> tuple[int, int, int]:
 
 def test_which_orders_count() -> None:
     require_postgres()
-    with cluster_with_postgres(BUILD, *RETENTION, gateway=False) as (cluster, database, url):
+    with cluster_with_postgres(BUILD, *RETENTION, gateway=False, holdfastd=first_format.program(BUILD, 8)) as (cluster, database, url):
         shop = Shop(cluster)
         shop.ctl("sale", "put", "drop", "--offer", "mug=100", "--currency", "EUR", "--opens", "now", "--closes", "+2h",
                  "--rehearsal")
@@ -78,7 +76,7 @@ def test_which_orders_count() -> None:
         shop.ctl("order", "refund", refunded, "--line", "mug=4", "--restock")
         shop.ctl("order", "exchange", exchanged, "--line", "lid=16")
         shop.ship(before, "--yes", status=REFUSED, says="needs data format 9")
-        shop.raise_format()
+        shop.ctl("cluster", "format", "raise", "--to", 9, "--yes")
         shop.wait_in_memory(2)
 
         for options, says in ((("+1m", "--yes"), "in the future"), ((before,), "38 units of 3 orders paid before"),
@@ -105,7 +103,6 @@ def test_the_import_does_not_restart_the_age_of_orders() -> None:
     require_postgres()
     with cluster_with_postgres(BUILD, *RETENTION, gateway=False) as (cluster, database, url):
         shop = Shop(cluster)
-        shop.raise_format()
         postgres = ("--yes", "--postgres-url", url)
 
         def age_events() -> None:
@@ -142,7 +139,6 @@ def test_pruned_orders() -> None:
     require_postgres()
     with cluster_with_postgres(BUILD, *RETENTION, gateway=False) as (cluster, database, url):
         shop = Shop(cluster)
-        shop.raise_format()
         postgres = ("--postgres-url", url)
         shop.sell("kit=2")
         partial, kept = shop.sell("mug=8"), shop.sell("lid=16")  # Its row will remain, but cannot be loaded.
@@ -177,7 +173,6 @@ def test_a_shipment_does_not_move_the_time_of_a_payment() -> None:
     require_postgres()
     with cluster_with_postgres(BUILD, gateway=False) as (cluster, _, _):
         shop = Shop(cluster)
-        shop.raise_format()
         for sale, price in ("gift", 0), ("drop", 100):
             shop.ctl("sale", "put", sale, "--offer", f"mug={price},max=4", "--currency", "EUR", "--opens", "now",
                      "--closes", "+2h")
@@ -196,7 +191,6 @@ def test_forgotten_orders() -> None:
     with Cluster(BUILD, nodes=1, gateway=False, node_options=(*RETENTION, "--orders-max", "16")) as cluster:
         cluster.ctl("cluster", "database", "none", "--yes")
         shop = Shop(cluster)
-        shop.raise_format()
         oldest = shop.sell("kit")
         for _ in range(20):
             cluster.wait("there is room for an order", lambda: cluster.node(1).status()["orders"] < 16)

@@ -29,7 +29,7 @@ def place(cluster, user, sku, quantity):
 
 
 @contextlib.contextmanager
-def restored(build, nodes, prepare=lambda cluster: None):
+def restored(build, nodes):
     """Yields a cluster on hold, its database's option, and the IDs of the lost orders: 2 and 3 units of A, and 4 pre-orders
     of B, which has 1 unit. The database is not adopted yet."""
     require_postgres()
@@ -37,7 +37,6 @@ def restored(build, nodes, prepare=lambda cluster: None):
         postgres = ["--postgres-url", server.migrated_database(build)]
         options = [*postgres, "--shards", "2", "--skus-max", "5000"]
         with Cluster(build, nodes=1, node_options=options) as first:
-            prepare(first)
             first.shop("A", "A", units=10)
             first.shop("B", "B", units=1)
             first.ctl("sale", "put", "B", "--offer", "B=250,oversell=5")
@@ -142,7 +141,7 @@ def test_a_raise_imports_the_withheld_units():
 
 
 def test_the_old_tool_settles_a_restore_in_format_9():
-    with restored(BUILD, nodes=1, prepare=lambda cluster: cluster.ctl(*RAISE)) as (cluster, postgres, lost):
+    with restored(BUILD, nodes=1) as (cluster, postgres, lost):
         cluster.node(1).kill()  # So that today's tool only adopts the database.
         cluster.ctl("persist", "adopt", cluster.backup, "--cluster-id", cluster.id, "--yes", "--timeout", "1s", *postgres,
                     says="not settled")
@@ -160,7 +159,6 @@ def test_the_old_tool_settles_a_restore_in_format_9():
 def test_the_old_tool_is_refused_an_outdated_order():
     require_postgres()
     with cluster_with_postgres(BUILD, "--idempotency-retention", "1s") as (cluster, server, url):
-        cluster.ctl(*RAISE)
         cluster.stage.put_sku("mug", 2)
         cluster.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR")
 

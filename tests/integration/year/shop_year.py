@@ -44,7 +44,6 @@ class Year:
                          "--orders-max", "20000", "--users-max", "20000", "--eligibilities-max", "20000",
                          "--idempotency-max", "400000", "--events-max", "10000", "--checkpoint-entries", "1024",
                          "--trailing-entries", "512", nodes=3)
-        self.shop.raise_format()
         self.shop.ctl("sale", "put", "shop", "--payment-timeout", f"{1000 * PAYMENT_DAYS * self.day_s:.0f}ms")
         self.model = Model(options.skus, self.chance)
         self.callers = Callers(self.shop, self.retention_s)

@@ -1,4 +1,4 @@
-"""A catalogue shop in data format 9 whose nodes can be lost and restored. Its carts leave memory after a second."""
+"""A catalogue shop whose nodes can be lost and restored. Its carts leave memory after a second."""
 import contextlib
 import json
 import pathlib
@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import harness
+import first_format
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres, wait_persisted
 
@@ -16,11 +17,12 @@ Rows = list[dict[str, Any]]
 
 
 class Shop:
-    def __init__(self, stack: contextlib.ExitStack, *options: str, nodes: int = 1) -> None:
+    def __init__(self, stack: contextlib.ExitStack, *options: str, nodes: int = 1, in_format_8: bool = False) -> None:
         self.stack = stack
         self.options = ["--idempotency-retention", f"{RETENTION_S}s", "--shards", "2", *options]
+        node = first_format.program(BUILD, 8) if in_format_8 else None
         self.cluster, self.server, self.url = stack.enter_context(
-            cluster_with_postgres(BUILD, *self.options, nodes=nodes, shop_key=True))
+            cluster_with_postgres(BUILD, *self.options, nodes=nodes, shop_key=True, holdfastd=node))
         self.postgres = ["--postgres-url", self.url]
         self.backup = self.cluster.path("backup")
         for sku in "mug", "hat":
@@ -98,12 +100,9 @@ class Shop:
 
 
 @contextlib.contextmanager
-def open_shop(*options: str, is_raised: bool = True) -> Iterator[Shop]:
+def open_shop(*options: str, in_format_8: bool = False) -> Iterator[Shop]:
     with contextlib.ExitStack() as stack:
-        shop = Shop(stack, *options)
-        if is_raised:
-            shop.raise_format()
-        yield shop
+        yield Shop(stack, *options, in_format_8=in_format_8)
 
 
 def results(reports: Rows) -> list[str]:

@@ -196,7 +196,7 @@ static void test_newest_released_format(void **state)
     struct stage s;
     lead(&s, FORMAT_NEWEST, FORMAT_RELEASED, false);
     assert_true(turn(&s, BEGUN_MS));
-    expect(&s, FORMAT_RELEASED, "begins in data format 8");
+    expect(&s, FORMAT_RELEASED, "begins in data format 9");
 }
 
 static void test_an_older_member(void **state)
@@ -206,7 +206,7 @@ static void test_an_older_member(void **state)
     lead(&s, FORMAT_NEWEST, 1, true);
     assert_true(turn(&s, BEGUN_MS));
     assert_int_equal(databases.opened, 0); /* format 1 needs nothing of them */
-    assert_non_null(strstr(said, "format raise --to 8"));
+    assert_non_null(strstr(said, "format raise --to 9"));
     expect(&s, 1, "node 3 reads formats up to 1");
 }
 
@@ -237,7 +237,7 @@ static void test_a_database_that_is_being_migrated(void **state)
     assert_non_null(strstr(said, "migrate up"));
     databases.format = FORMAT_RELEASED;
     assert_true(turn(&s, BEGUN_MS + 1000));
-    expect(&s, FORMAT_RELEASED, "begins in data format 8");
+    expect(&s, FORMAT_RELEASED, "begins in data format 9");
 }
 
 static void test_a_database_without_the_schema(void **state)
@@ -252,7 +252,7 @@ static void test_a_database_without_the_schema(void **state)
             assert_false(turn(&s, BEGUN_MS + ms));
         }
         assert_true(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS + 1000));
-        assert_non_null(strstr(said, "format raise --to 8"));
+        assert_non_null(strstr(said, "format raise --to 9"));
         expect(&s, 1, silent != 0 ? "PostgreSQL is silent" : "migrate up");
     }
 }

@@ -17,7 +17,6 @@ const PAID_SHARE = 0.85
 const PRICE = 1900
 
 export async function openShop(demo: Demo): Promise<void> {
-    await demo.ctl("cluster", "format", "raise", "--to", "9", "--yes")
     for (const [sku, title, units] of PRODUCTS) {
         await demo.ctl("sku", "put", sku, "--title", title, "--low", String(LOW_UNITS))
         await demo.ctl("sku", "adjust", sku, `+${units}`)

@@ -10,7 +10,6 @@ export class Cluster extends Demo {
 
     async start(): Promise<void> {
         await this.up({ nodeConfig: ["shards = 2"], gatewayConfig: ["checkout-url = https://shop.example/pay?order={token}"] })
-        await this.ctl("cluster", "format", "raise", "--to", "9", "--yes")
         this.admin = new Holdfast({ url: this.adminUrl, token: this.secret("admin.key") })
     }
 

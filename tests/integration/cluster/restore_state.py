@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
-"""Restores in data format 9, whose state has the hold, the withheld units and the mark of a repeated command.
+"""After a restore, the state has the hold, the withheld units and the mark of a repeated command.
 
-Usage: restore_format_9.py BUILD [Format9.test_name]...
-The class also runs the scenarios of restore_apply.py, except those about older formats.
+Usage: restore_state.py BUILD [State.test_name]...
 """
 import pathlib
-import re
 
 import harness
 import node_link
@@ -13,24 +11,11 @@ import restore_apply
 from holdfastctl import OK, REFUSED, UNREACHABLE
 
 MALFORMED = 5  # node.proto
-OLDER_FORMATS = re.compile(r"format_[67]|first_format|units_and_money")
 
 
-class Format9(restore_apply.Applied):
-    def setUp(self):
-        super().setUp()
-        self.cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
-
+class State(restore_apply.Applied):
     def withheld(self):
         return {sku["id"]: sku["withheld"] for sku in self.cluster.ctl_json("sku", "list")}
-
-    def check_count_without_database(self, count):
-        self.assertEqual((count("A", 9, None, "blind"), self.available()), (None, 5))
-
-    def test_a_batch_of_counts_keeps_the_units_of_lost_orders_off_sale(self):
-        self.sold = {}
-        self.check_counts(self.count_in_batch)
-        self.assertEqual((self.count_in_batch("B", 6, 2, "held"), self.available("B")), (None, 4))
 
     def test_withheld_units_are_a_figure_of_the_sku(self):
         losses = self.lose_orders()
@@ -102,8 +87,9 @@ class Format9(restore_apply.Applied):
         self.assertEqual((refused.code, self.available()), ("INSUFFICIENT_STOCK", 8))
 
 
-for name in filter(OLDER_FORMATS.search, dir(Format9)):
-    setattr(Format9, name, None)
+for name in dir(restore_apply.Applied):
+    if name.startswith("test_"):  # The class inherits only the helpers.
+        setattr(State, name, None)
 
 if __name__ == "__main__":
     harness.run_unittest()
