@@ -265,7 +265,7 @@ def test_examples_of_the_page(stage):
     placed = stage.expect(201, "POST", "/v1/orders", order_body("paula"), key="page-1", headers=user)
     order = placed.json["order_id"]
     paid = json.loads(example(report_payment, "page-evt-1", order, str(placed.json["amount"]), "EUR"))
-    assert paid == {"outcome": "paid", "order_id": order, "status": "paid"}, paid
+    assert paid == {"outcome": "paid", "order_id": order, "status": "paid", "missing": 0}, paid
     assert [o["status"] for o in stage.expect(200, "GET", "/v1/orders", headers=user).json["items"]] == ["paid"]
     try:
         example(report_payment, "page-evt-2", "none", "250", "EUR", wrong={"HOLDFAST_PAYMENT_SECRET_FILE": "/dev/null"})

@@ -23,7 +23,7 @@ def try_hints(refusal):
 def test_one_payment_in_one_place():
     ann = place("spring", "ann")["order_id"]
     paid = report("e1", ann, "ch1")
-    assert paid == {"outcome": "paid", "order_id": ann, "status": "paid"}, paid
+    assert paid == {"outcome": "paid", "order_id": ann, "status": "paid", "missing": 0}, paid
     assert report("e2", ann, "ch1") == paid  # another event, the same payment
     assert report("e3", ann, "ch2")["reason"] == "ORDER_NOT_PAYABLE"
     assert report("e4", None, "ch3")["outcome"] == "unmatched"
@@ -110,7 +110,7 @@ def test_replaced():
     rest = http("POST", f"/v1/orders/{hal}/cancel", {"lines": [{"sku": "shirt", "quantity": 1}]}, key="less")["order_id"]
     answer = report("e23", hal, "ch23")
     assert (answer["reason"], answer["status"], answer["replaced_by"]) == ("ORDER_NOT_PAYABLE", "cancelled", rest), answer
-    assert report("e23", rest, "ch23") == {"outcome": "paid", "order_id": rest, "status": "paid"}
+    assert report("e23", rest, "ch23") == {"outcome": "paid", "order_id": rest, "status": "paid", "missing": 0}
     answer = report("e24", rest, "ch24", amount=0)  # nothing came, so nothing must go back
     assert (answer["outcome"], answer["reason"]) == ("ignored", "NO_PAYMENT"), answer
     assert to_return() == {}
@@ -189,7 +189,7 @@ def test_reference():
 
     ctl("sku", "adjust", "shirt", "+5")
     ken, lea, liz = refer("ken", "HS-3001"), refer("lea", "HS 3002 \u20ac"), refer("liz", "HS 3002 \u20ac")
-    assert transfer("bank10", "HS-3001") == {"outcome": "paid", "order_id": ken, "status": "paid"}
+    assert transfer("bank10", "HS-3001") == {"outcome": "paid", "order_id": ken, "status": "paid", "missing": 0}
     assert transfer("bank10", "HS-3001")["outcome"] == "paid"  # told again
     assert transfer("bank11", "HS-3001")["reason"] == "ORDER_NOT_PAYABLE"
     for payment, reference, why in (("bank12", "HS-9", "No order has this reference"),
@@ -200,7 +200,7 @@ def test_reference():
     assert listed == {"bank11": None, "bank12": "reference HS-9", "bank13": "reference HS 3002 \u20ac"}, listed
     # One of the two gives up: the other is meant, and the same report pays it.
     http("POST", f"/v1/orders/{lea}/cancel")
-    assert transfer("bank13", "HS 3002 \u20ac") == {"outcome": "paid", "order_id": liz, "status": "paid"}
+    assert transfer("bank13", "HS 3002 \u20ac") == {"outcome": "paid", "order_id": liz, "status": "paid", "missing": 0}
     answer = report("e-back", None, "bank13", type="payment.refunded", refunded_amount=100, reference="HS 3002 \u20ac")
     assert (answer["outcome"], answer["order_id"]) == ("refunded", liz), answer
     for payment in to_return():
@@ -215,7 +215,7 @@ def test_reference_again():
         http("PATCH", f"/v1/orders/{order}", {"reference": "HS-3004"})
         for again in paid:
             assert report("e-" + again, None, again, reference="HS-3004") == paid[again]
-        paid[payment] = {"outcome": "paid", "order_id": order, "status": "paid"}
+        paid[payment] = {"outcome": "paid", "order_id": order, "status": "paid", "missing": 0}
         assert report("e-" + payment, None, payment, reference="HS-3004") == paid[payment]
     for payment, answer in paid.items():
         assert report("e-again-" + payment, None, payment, reference="HS-3004") == answer

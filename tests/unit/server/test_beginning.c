@@ -268,7 +268,7 @@ static void test_a_database_that_falls_silent(void **state)
     databases.silent = true;
     assert_false(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS - 1));
     assert_true(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS));
-    expect(&s, 1, "not 8: run holdfastctl migrate up");
+    expect(&s, 1, "not 9: run holdfastctl migrate up");
 }
 
 /* The next leadership waits as long as the first, and nothing of the old look is left. */
