@@ -88,9 +88,12 @@ def includes(now, kept):
     return now == kept
 
 
-def check_views(c):
+def check_views(c, restored=False):
     for path, kept in c.golden.get("views", {}).items():
         now = c.stage.expect(200, "GET", path, who="admin", listener="admin").json
+        if restored and "stock_version" in (kept or {}):  # The end of a hold makes every earlier count outdated.
+            assert now["stock_version"] > kept["stock_version"] and now["moved_at"] >= kept["moved_at"], f"{path}: {now}"
+            kept = {**kept, "stock_version": now["stock_version"], "moved_at": now["moved_at"]}
         assert includes(now, kept), f"{path}: {now}\nwas {kept}"
 
 
@@ -157,7 +160,7 @@ def check(build, directory):
         with Old(build, directory, restored=True) as c:
             assert c.stage.place("sale2", "newcomer", "too-early", sku="B2").code == "ON_HOLD"
             c.ctl("cluster", "resume", "--yes")
-            check_views(c)
+            check_views(c, restored=True)
             check_reads(c)
             check_answers(c)
             check_new_work(c)

@@ -153,7 +153,8 @@ static void check_coverage(const struct replay *r)
                   [5] = {COMMAND_PAYMENT_PROGRESS, RESULT_SKU_HAS_PARTS},
                   [6] = {COMMAND_PAYMENT_PROGRESS, RESULT_SKU_HAS_PARTS},
                   [7] = {COMMAND_DRAW_STORED, RESULT_SKU_HAS_PARTS},
-                  [8] = {COMMAND_DRAW_STORED, RESULT_SKU_HAS_PARTS}};
+                  [8] = {COMMAND_DRAW_STORED, RESULT_SKU_HAS_PARTS},
+                  [9] = {COMMAND_SHIPPED_IMPORT, RESULT_NOT_ON_HAND}};
     CHECK(r->format < ARRAY_COUNT(newest));
     for (int kind = 1; kind <= (int)newest[r->format].kind; kind++) {
         EXPECT(r->seen[kind] > 0, "no command of kind %d", kind);

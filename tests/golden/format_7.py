@@ -54,10 +54,11 @@ def wrap_event_ring(cluster: Cluster) -> None:
 
 
 def write_past(cluster: Cluster, url: str, time: TimeJump, write_lost: Callable[[], None] = lambda: None,
-               denied_users: int = 0) -> None:
+               denied_users: int = 0, settle: Callable[[], None] = lambda: None) -> None:
     """Sales that end and leave memory, and a restore that repeats a late payment. Afterwards the node has the real time.
 
-    For later formats: the restore also loses what write_lost does, and their denied users stay in memory.
+    For later formats: the restore also loses what write_lost does, settle runs during its hold, and their denied users stay
+    in memory.
     """
     sales = {"past1": "poster1", "past2": "poster2", "restored": "replayed"}
     for sale, sku in sales.items():
@@ -86,6 +87,7 @@ def write_past(cluster: Cluster, url: str, time: TimeJump, write_lost: Callable[
         wait_persisted(cluster)
 
     format_6.restore(cluster, url, deliver_and_pay)
+    settle()
     cluster.ctl("cluster", "resume", "--yes", "--postgres-url", url)
     assert cluster.ctl_json("sku", "get", "replayed")["missing"] == 1
     time.forward(HOUR_MS)

@@ -19,6 +19,8 @@ STRUCK_USERS = ("timely", "tardy")
 
 
 def stock_shelf(cluster: Cluster) -> None:
+    if cluster.ctl_succeeds("sku", "get", SHELF[0]):
+        return
     for n, sku in enumerate(SHELF):
         cluster.stage.put_sku(sku, 100)
         if n % (format_7.PAST_EVENTS_MAX // 8) == 0:
@@ -73,7 +75,8 @@ def write_past_strikes(shop: Shop) -> None:
     shop.do("PATCH", f"/v1/sales/{sale}", {"closes_at": hours_into_past(4)})
 
 
-def write_past(cluster: Cluster, url: str, time: TimeJump) -> None:
+def write_past(cluster: Cluster, url: str, time: TimeJump, write_lost: Callable[[], None] = lambda: None,
+               settle: Callable[[], None] = lambda: None) -> None:
     """The past of format 7, in which carts and orders with strikes also leave memory, and the restore loses pre-orders."""
     stock_shelf(cluster)
     shops = [unrecorded_shop(cluster, part) for part in (1, 2)]
@@ -86,8 +89,9 @@ def write_past(cluster: Cluster, url: str, time: TimeJump) -> None:
 
     def preorder() -> None:
         cluster.ctl("order", "pay", place(cluster, "preorders", "preordered=4", "eager", ARCHIVED))
+        write_lost()
 
-    format_7.write_past(cluster, url, time, write_lost=preorder, denied_users=len(shops) * len(STRUCK_USERS))
+    format_7.write_past(cluster, url, time, write_lost=preorder, denied_users=len(shops) * len(STRUCK_USERS), settle=settle)
     assert cluster.ctl_json("sku", "get", "preordered")["available"] == -3
     assert cluster.node(1).status()["orders"] == 1  # that of format_7.write_lasting_order
 
@@ -202,8 +206,7 @@ def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: i
         stock(shop, sku, 100)
     if format_7.has_past(cluster):
         write_recalls(shop)
-    elif not cluster.ctl_succeeds("sku", "get", SHELF[0]):
-        stock_shelf(cluster)
+    stock_shelf(cluster)
     put_catalogue(shop, "catalogue")
     write_short_carts(shop)
     write_long_carts(shop)

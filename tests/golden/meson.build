@@ -17,13 +17,14 @@ lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c'
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
 data_formats = ['1', '2', '3', '4', '5', '6', '7', '8', '9']
-released_format = '8' # that of new clusters
+released_format = '9' # that of new clusters
 foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
 test('golden-stories-6', scenario, args: files('stories_format_6.scenario'), suite: 'table')
 test('golden-stories-7', scenario, args: files('stories_format_7.scenario'), suite: 'table')
 test('golden-stories-8', scenario, args: files('stories_format_8.scenario'), suite: 'table')
+test('golden-stories-9', scenario, args: files('stories_format_9.scenario'), suite: 'table')
 test('golden-before-7', scenario, args: files('before_format_7.scenario'), suite: 'table')
 test('golden-before-8', scenario, args: files('before_format_8.scenario'), suite: 'table')
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')

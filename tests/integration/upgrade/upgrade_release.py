@@ -26,8 +26,9 @@ import format_5
 import format_6
 import format_7
 import format_8
+import format_9
 
-BROUGHT = {2: format_2, 3: format_3, 4: format_4, 5: format_5, 6: format_6, 7: format_7, 8: format_8}
+BROUGHT = {2: format_2, 3: format_3, 4: format_4, 5: format_5, 6: format_6, 7: format_7, 8: format_8, 9: format_9}
 OLD_PART = 1  # ends the names of what the old release has written alone
 
 
@@ -178,7 +179,8 @@ def main() -> None:
             before = read_views(shop, data_format)
             raise_format(c, load, old, new)
             after = read_views(shop, data_format)
-            remove_shelf_figures(after)
+            if data_format < 9:
+                remove_shelf_figures(after)
             if data_format == 5:
                 expect_end_of_format_5(shop, after)
             assert after == before, [(view, after[path]) for path, view in before.items() if view != after[path]]
