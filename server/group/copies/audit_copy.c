@@ -21,8 +21,8 @@ struct audit_copy {
     uint64_t next_ms;
     uint64_t copied;      /* the newest id that PostgreSQL is known to have */
     uint64_t progress_ms; /* when entries were last copied, or none could be expected to; 0: idle */
-    uint64_t advanced_ms; /* the same, but an outage of the server does not count */
-    bool is_advancing;    /* within AUDIT_COPY_PATIENCE_MS */
+    uint64_t patient_ms;  /* until then, the copy counts as advancing */
+    bool is_advancing;
 };
 
 struct audit_copy *audit_copy_create(const struct group *g)
@@ -100,12 +100,16 @@ void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
          advanced = ready && copied != c->copied;
     c->copied = ready ? copied : c->copied;
     uint64_t waiting = count_waiting(c);
-    if (c->progress_ms == 0 || advanced || waiting == 0) {
-        c->progress_ms = c->advanced_ms = now_ms;
+    if (advanced || waiting == 0) {
+        c->progress_ms = now_ms;
+        c->patient_ms = now_ms + AUDIT_COPY_PATIENCE_MS;
+    } else if (c->progress_ms == 0) { /* a new leader does not know yet what PostgreSQL has */
+        c->progress_ms = now_ms;
+        c->patient_ms = now_ms + AUDIT_COPY_CONNECT_MS;
     } else if (persist_driver_is_away(c->group->persist)) {
         c->progress_ms = now_ms;
     }
-    c->is_advancing = now_ms < c->advanced_ms + AUDIT_COPY_PATIENCE_MS;
+    c->is_advancing = now_ms < c->patient_ms;
     if (ready && !c->group->doubts_database &&
         (now_ms >= c->next_ms || waiting >= ARRAY_COUNT(entries))) {
         size_t count = engine_read_audit_log_after(e, copied, entries, ARRAY_COUNT(entries));

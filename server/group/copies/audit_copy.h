@@ -15,6 +15,7 @@
 #define AUDIT_COPY_STUCK_MS    20000 /* without progress; longer than the writer's backoff */
 #define AUDIT_COPY_WAITING_MAX 8192  /* half of the entries that the engine keeps */
 #define AUDIT_COPY_PATIENCE_MS 5000  /* without progress; shorter than holdfastctl's timeout */
+#define AUDIT_COPY_CONNECT_MS  1000 /* the same for a new leader, whose entries may all be copied */
 
 struct audit_copy;
 struct audit_copy *audit_copy_create(const struct group *g);

@@ -417,6 +417,20 @@ static void test_bulk_changes_wait_for_a_copy_that_advances(void **unused)
     assert_false(audit_copy_is_behind(c, 0));
     assert_true(audit_copy_is_behind(c, 1));
     audit_copy_end(c);
+    audit_copy_tick(c, now_ms + AUDIT_COPY_CONNECT_MS);
+    assert_false(audit_copy_is_behind(c, 1));
+
+    /* A copy that has advanced gets more time. */
+    copy_all(c);
+    do {
+        now_ms = clock_monotonic_ms();
+        audit_copy_tick(c, now_ms);
+    } while (audit_copy_is_behind(c, AUDIT_COPY_WAITING_MAX - 1));
+    act_often(AUDIT_COPY_WAITING_MAX);
+    audit_copy_end(c);
+    audit_copy_tick(c, now_ms + AUDIT_COPY_PATIENCE_MS - 1);
+    assert_true(audit_copy_is_behind(c, 0));
+    audit_copy_end(c);
     audit_copy_tick(c, now_ms + AUDIT_COPY_PATIENCE_MS);
     assert_false(audit_copy_is_behind(c, 1));
     audit_copy_destroy(c);
