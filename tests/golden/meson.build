@@ -1,7 +1,7 @@
 # What earlier versions wrote: README.md. All read every format* directory there is.
 golden_directories = ['format1-4bd068a', 'format1-6223a82', 'format2-6223a82', 'format3-911ef5e6', 'format4-a582f06b',
                       'format5-e9a868d0', 'format5-3e526ac3', 'format6-28f4e0b6', 'format6-230a38fc', 'format7-434f8ce4',
-                      'format7-27251c4d', 'format8-f3fe8cb5', 'format8-23f6113c']
+                      'format7-27251c4d', 'format8-f3fe8cb5', 'format8-23f6113c', 'format9-4da9308e']
 golden_paths = []
 decisions = executable('decisions', 'decisions.c', dependencies: [engine_dep])
 foreach name : golden_directories
