@@ -67,6 +67,7 @@ class Run:
         self.processes: list[Process] = []
         self.names = {"dir": str(folder), "inputs": str(INPUTS), "build": str(build), "receiver": receiver,
                       "closed": f"127.0.0.1:{free_port()}", **cli_script.NAMES}
+        self.numbers: dict[str, str] = {}  # names that only commands use, because the digits could occur in any output
         self.names.update({f"{kind}{n}": f"127.0.0.1:{free_port()}" for kind in ("raft", "node") for n in range(1, 5)})
         files = {**cli_script.FILES, "servers": f"second {postgres.database(folder.name + '2')}\n"}
         for name, text in files.items():
@@ -79,7 +80,7 @@ class Run:
             "HOLDFAST_POSTGRES_SERVERS_FILE": str(folder / "servers")}
 
     def fill(self, text: str) -> str:
-        return re.sub(r"\$(\w+)", lambda found: self.names[found[1]], text)
+        return re.sub(r"\$(\w+)", lambda found: (self.names | self.numbers)[found[1]], text)
 
     def hide(self, text: str) -> str:
         for name, value in sorted(self.names.items(), key=lambda item: -len(item[1])):
@@ -119,6 +120,12 @@ class Run:
         settings = cli_script.NODE.format(id=node, cluster=cluster, members=members, url=self.url, timeout=timeout)
         programs.write_private(path, self.fill(settings))
         self.spawn("holdfastd", "--config", str(path))
+
+    def replace_databases(self) -> None:
+        """Gives later nodes and commands empty databases, and forgets the orders, whose IDs a new cluster uses again."""
+        self.names = {name: value for name, value in self.names.items() if not re.search(ORDER_ID, value)}
+        self.url = self.environment["HOLDFAST_POSTGRES_URL"] = self.postgres.database(self.folder.name + "3")
+        (self.folder / "servers").write_text(f"second {self.postgres.database(self.folder.name + '4')}\n")
 
     def install(self) -> None:
         """Makes the configuration of node 1 an installation in $dir/lost, as `recover --dir` expects it."""
@@ -173,6 +180,10 @@ class Run:
         pathlib.Path(path).write_text(done.stdout)
         for n, row in enumerate(json.loads(done.stdout), 1):
             self.names["deferred" if row["deferred_steps"] else f"row{n}"] = row["key"]
+
+    def read_stock_version(self, sku: str) -> None:
+        """The SKU's current stock version is `$stock_version` from now on."""
+        self.numbers["stock_version"] = str(json.loads(self.ctl("sku", "get", sku, "-o", "json").stdout)["stock_version"])
 
     def signal(self, name: str) -> None:
         """Sends a signal to the node that was started last."""

@@ -29,7 +29,7 @@ VARYING_MEMBERS = """
 detail cure error log_index created_index changed_index raised_index applied_index commit_index checkpoint_index last_index
 first_index match_index index term last_term sequence digest from_digest bytes blocks commit duration_ms paused_ms secret
 postgres_url format format_newest readers events_first events_next events_total last_event delivered_to persist_lag_ms
-backup_warning
+backup_warning stock_version
 """.split()
 
 # The same for single commands: JSON members, and columns of `-o plain` counted from 1. `numbers` stands for every number.
@@ -43,6 +43,9 @@ VARYING = {
     "cluster format": "?raise_to ?not_released 1 3 ?4 ?5",
     "cluster database": "2",
     **dict.fromkeys(("sku put", "sku adjust", "sku count", "sku write-off", "payment returned"), "6"),
+    **dict.fromkeys(("sku get", "sku list"), "12"),
+    **dict.fromkeys(("order ship", "order unship"), "5"),
+    "order ship --paid-before": "",
     **dict.fromkeys(("sale put", "sale pause", "sale resume", "sale close", "sale reopen", "sale clear"), "4"),
     "sale draw": "3",
     **dict.fromkeys(("eligibility grant", "eligibility revoke", "denylist add", "denylist remove"), "5"),
@@ -98,12 +101,15 @@ NAMES = {
     "cluster": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f001",
     "restored": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f002",
     "last": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f003",
+    "fresh": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f004",
+    "shelved": "6f1c2b1e-7f2a-4f0e-9c55-0a4de2a1f005",
 }
 FILES = {
     "root.key": "5e" * 32 + "\n",
     "known-keys": "anna support 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08\n",
     "stock.csv": "sku,title,received\nC,Cable,1\n",
     "count.csv": "sku,stock,committed\nlarge,20,1\nsmall,many,0\n",
+    "shelf.csv": "sku,title,on hand\nbowl,Bowl,30\nplate,Plate,1\ntray,Tray,4\n",
     "members.csv": "Name,Customer\nAnn,ann\n",
     "etc/ctl.ini": "[holdfastctl]\ntimeout = 5s\n",
     "wrong.ini": "[holdfastd]\nno-such-option = 1\n",
@@ -578,6 +584,121 @@ cluster apply-losses $dir/losses.json --yes
 cluster resume --overrule --yes
 """
 
+# What release 0.7.0 added, on a new cluster. That is then restored, and loses shipments, a floor and orders.
+ADDED_IN_0_7_0 = """
+! stop
+! replace_databases
+migrate up # rows=first
+! start 1 10s $fresh
+cluster init --yes
+! settle
+
+sale put shop --catalogue --currency EUR
+sku put bowl --low 30
+sku put plate --floor 2
+sku put chair --floor -5
+sku put pair --part bowl=2
+sku put pair --floor 1
+sku adjust bowl +20
+sku adjust plate +6
+sku get plate
+order place shop --user vera --line plate=5
+order place shop --user vera --line bowl=4 --line plate=2 --price bowl=500 --price plate=300 # =split
+order place shop --user walt --line chair=2 # =backorder
+order place shop --user xena --line bowl=3 --price bowl=500 # =boxed
+order ship $split
+order pay $split --idempotency-key payment-13
+order pay $backorder --idempotency-key payment-14
+order pay $boxed --idempotency-key payment-15
+
+order ship $backorder
+order ship $split --line bowl=5
+order ship $split --line bowl=3 --line plate --idempotency-key parcel-1
+order ship $split --line bowl=3 --line plate --idempotency-key parcel-1
+order unship $split --line plate
+order unship $split --line plate
+order ship $boxed --accept-outdated
+order ship $boxed
+order unship $boxed --accept-outdated
+order ship $boxed --line bowl=2
+order ship
+order refund $split --line bowl --restock --shipped --accept-outdated
+order exchange $boxed --line bowl=2 --line plate --price plate=500 --shipped --accept-outdated # =reboxed
+! settle
+order get $split
+order get $reboxed
+order list --sku bowl
+order list --sku plate --unshipped
+credential create warehouse/wes $dir/wes.credential --root-key-file $dir/root.key
+order list --sku bowl --unshipped --cluster-key-file $dir/wes.credential
+order list --cluster-key-file $dir/wes.credential
+sku changes bowl --shipments
+
+! read_stock_version bowl
+sku count bowl --on-hand 16 --stock-version $stock_version --reason inventory
+sku count bowl --on-hand 15 --stock-version $stock_version
+sku count bowl 15 --on-hand 15
+sku count plate --on-hand 2 --yes
+order place shop --user yuri --line bowl=2 --price bowl=500 # =uncovered
+sku count bowl --on-hand 3 --yes
+order pay $uncovered --idempotency-key payment-16
+sku get bowl
+sku list --prefix pl
+sku list --prefix b --stock missing
+sku list --prefix ch --stock sold_out
+sku list --stock plenty
+sku import $dir/shelf.csv --counted-at 2020-01-01T00:00:00Z --known-only --yes
+sku import $dir/shelf.csv --counted-at now --dry-run
+sku import $dir/shelf.csv --counted-at now --yes
+sku list --stock low
+! settle
+top --once # rows=any
+
+order ship --paid-before 2020-01-01T00:00:00Z --dry-run
+order ship --paid-before now --dry-run
+sku adjust chair +2
+sku adjust plate +9
+! settle
+order ship --paid-before now --dry-run
+order ship --paid-before now
+order ship --paid-before now --yes
+! settle
+order list --sku chair
+sku get bowl
+
+order place shop --user zoe --line bowl=2 --price bowl=500 # =packed
+order pay $packed --idempotency-key payment-17
+! settle
+snapshot save $dir/before-shipping
+order ship $packed
+order unship $packed --line bowl
+sku put bowl --floor 1
+order place shop --user abe --line bowl=3 --price bowl=500 # =lost_parcel
+order pay $lost_parcel --idempotency-key payment-18
+order ship $lost_parcel --line bowl
+order place shop --user bea --line bowl --price bowl=500 # =lost_unpaid
+! audited bea
+! settle
+! stop
+
+snapshot restore $dir/before-shipping --data-dir $dir/$shelved-1 --id 1 --member 1=$raft1/$node1 --cluster-id $shelved
+! start 1 10s $shelved
+! ready
+persist adopt $dir/before-shipping --cluster-id $shelved --yes
+! save_losses $dir/shelf-losses.json
+cluster resume --dry-run
+sku get bowl
+cluster apply-losses $dir/shelf-losses.json --yes
+cluster resume --yes
+cluster apply-losses $dir/shelf-losses.json --release-unpaid --yes
+cluster apply-losses $dir/shelf-losses.json --shipped $lost_unpaid --yes
+cluster apply-losses $dir/shelf-losses.json --shipped $lost_parcel --yes
+cluster apply-losses $dir/shelf-losses.json --shipped $lost_parcel --yes
+sku get bowl
+
+setup --dir $dir/host --postgres none --shop-system yes --dry-run # rows=first
+"""
+
 # Each script begins with the one before it, so one run of the last serves all recordings.
 SCRIPTS = {
     "feda2b08": FEDA2B08,
@@ -586,4 +707,5 @@ SCRIPTS = {
     "ebd44226": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,  # It added no command and no option.
     "f3fe8cb5": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0,
     "23f6113c": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0,
+    "4da9308e": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0 + ADDED_IN_0_7_0,
 }
