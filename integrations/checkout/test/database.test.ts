@@ -35,7 +35,9 @@ await shop.service.start()
 await shop.service.kill()
 const newSchema = await dumpSchema()
 
-for (const [release, relations] of [["3e526ac3", 6], ["230a38fc", 12], ["ebd44226", 18], ["23f6113c", 21]] as const) {
+const RELEASES = [["3e526ac3", 6], ["230a38fc", 12], ["ebd44226", 18], ["23f6113c", 21], ["4da9308e", 21]] as const
+
+for (const [release, relations] of RELEASES) {
     test(`the database of release ${release} is migrated with all its data, and its buyers keep their IDs`, async () => {
         await restore(release)
         // A migration may make a job run earlier.
