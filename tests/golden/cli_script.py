@@ -22,6 +22,10 @@ DIFFERENCES = {
     # From format 7 on, a replacement continues the version of its order.
     "order list --sale s: json/2/version is 4, was 2",
     "order list --sale s: plain/2/10 is '4', was '2'",
+    # From format 9 on, the units that a lost order wrote off cannot be released.
+    "cluster resume --yes: json/4/details/held_back/large is missing",
+    "cluster resume --yes: json/4/release_command is None, was '<text>'",
+    "cluster resume --yes: json/4/release_steps is [], was [{'arguments': '<list>'}]",
 }
 
 # JSON members of any command of which only the type is pinned. Times and unnamed order ids are recognised by their form.
