@@ -16,7 +16,7 @@ sys.path.append(str(harness.ROOT / "tests/integration/ctl"))
 import rollback  # noqa: E402
 
 
-def check_shipments(shop: rollback.ShopInFormat9) -> None:
+def check_shipments(shop: rollback.Shop) -> None:
     host, disk, orders = rollback.open_shop(shop, lambda host: [rollback.place(host, user) for user in ("ann", "bob")])
     first, second = orders
     with host.running():
@@ -52,4 +52,4 @@ if __name__ == "__main__":
     own_network.enter_or_skip()  # The ports are fixed.
     require_postgres()
     with PrivatePostgres() as server, tempfile.TemporaryDirectory(dir="/var/tmp") as folder, contextlib.chdir(folder):
-        check_shipments(rollback.ShopInFormat9(server, "strays"))
+        check_shipments(rollback.Shop(server, "strays"))

@@ -90,7 +90,7 @@ def test_commands():
     with Cluster(BUILD, nodes=1, holdfastd=first_format.program(BUILD, 7)) as c:
         c.shop("drop", "A", 100)
         order = c.stage.place("drop", "ann", "first").json["order_id"]
-        c.ctl(*CREATE, status=REFUSED, says="cluster format raise --to 8")
+        c.ctl(*CREATE, status=REFUSED, says="cluster format raise --to 9")
         check_limits_of_a_drop(c, order)
         c.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         open_shop(c)

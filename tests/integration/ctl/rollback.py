@@ -178,7 +178,7 @@ def test_hold_and_recovery(shop):
 
 def check_mark_is_repeated(shop, host):
     """A node of the other history can skip the log entry that began the hold, so later entries must store it again."""
-    if isinstance(shop, ShopInFormat9):
+    if not isinstance(shop, UpgradedShop):
         def count_commands():
             return re.search(r'^holdfast_proposals_total\{result="ok"\} (\d+)', host.ctl("node", "metrics", 1).stdout, re.M)[1]
         assert host.ctl_json("lease", "list") == []

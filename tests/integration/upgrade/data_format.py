@@ -26,7 +26,7 @@ sys.path.insert(0, str(harness.ROOT / "tests/golden"))
 from check import Old, check_new_work  # noqa: E402
 
 BUILD = harness.build()
-RELEASED, NEEDED = 8, 36  # the format of new clusters, and the last migration that it needs
+RELEASED, NEEDED = 9, 37  # the format of new clusters, and the last migration that it needs
 RAISE = ("cluster", "format", "raise", "--to", str(RELEASED), "--yes")
 
 
