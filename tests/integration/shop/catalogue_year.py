@@ -62,6 +62,15 @@ def open_shop(cluster):
     cluster.stage.put_sale("drop", [SHARED], allocation="line")
 
 
+def change_every_sku(cluster):
+    """A node keeps the memory of its largest checkpoint. This gives a restarted node one as large as the others have had."""
+    titles = pathlib.Path(cluster.path("titles.csv"))
+    titles.write_text("sku,title\n" + "".join(f"{sku},Product\n" for sku in SKUS))
+    cluster.ctl("sku", "import", titles, timeout=300)
+    index = cluster.leader().status()["applied_index"]
+    cluster.wait("the checkpoints", lambda: all(node.status()["checkpoint_index"] >= index for node in cluster.nodes), 300)
+
+
 def check_stock(cluster, sold):
     skus = cluster.ctl_json("sku", "list", "--all", timeout=300)
     assert len(skus) == len(SKUS) and sold[SHARED] == UNITS - FANS
@@ -118,6 +127,7 @@ def test_year():
             assert refund.status == 200, refund.body
             first.sold[SKUS[-1]] -= 1
             cluster.wait("the restarted node", lambda: cluster.ctl_succeeds("endpoint", "health"), 300)
+            change_every_sku(cluster)
             has_caught_up.set()
             early = list(sample_memory(5 * ORDERS_MAX, 6 * ORDERS_MAX))
             wait_for_carts(7 * ORDERS_MAX)
