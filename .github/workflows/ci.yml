@@ -30,10 +30,10 @@ jobs:
       LANG: C.UTF-8
       CCACHE_DIR: /var/cache/ccache
     steps:
-      - name: Install Git
+      - name: Install Git, and the library that Node.js needs
         run: |
           apt-get update -q
-          apt-get install -y -q --no-install-recommends ca-certificates git
+          apt-get install -y -q --no-install-recommends ca-certificates git libatomic1
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
@@ -41,7 +41,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 20 # The oldest that integrations/ supports. Debian 12 has 18.
+          node-version: 26 # The oldest that integrations/ supports.
       - uses: actions/cache@v5
         with:
           path: ${{ env.CCACHE_DIR }}

@@ -8,9 +8,9 @@ import signal
 import subprocess
 import tempfile
 
-VERSION_MIN = 20
-MISSING = (f"This stage needs Node.js {VERSION_MIN} or later, with npm. Debian 13 has it: apt install nodejs npm. Debian 12 has "
-           "version 18: install a newer one from https://nodejs.org/en/download, and add its folder bin to PATH.")
+VERSION_MIN = 26
+MISSING = (f"This stage needs Node.js {VERSION_MIN} or later, with npm. "
+           "Install it from https://nodejs.org/en/download, and add its folder bin to PATH.")
 SLOW = ".slow.test.ts"
 RELEASE = ".release.test.ts"
 ORDINARY = ".test.ts"

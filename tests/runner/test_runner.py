@@ -179,13 +179,13 @@ class Building(unittest.TestCase):
 class FindingNode(unittest.TestCase):
     def test_an_old_node_does_not_hide_a_recent_one(self):
         with tempfile.TemporaryDirectory() as top:
-            for version in ("18", "20"):
+            for version in ("24", "26"):
                 pathlib.Path(top, version).mkdir()
                 for name in ("node", "npm"):
                     pathlib.Path(top, version, name).write_text(f"#!/bin/sh\necho v{version}.1.0\n")
                     pathlib.Path(top, version, name).chmod(0o755)
-            self.assertIsNone(node.find_search_path(f"{top}/18"))
-            self.assertEqual(node.find_search_path(f"{top}/18:{top}/20"), f"{top}/20:{top}/18:{top}/20")
+            self.assertIsNone(node.find_search_path(f"{top}/24"))
+            self.assertEqual(node.find_search_path(f"{top}/24:{top}/26"), f"{top}/26:{top}/24:{top}/26")
 
     def test_each_test_file_has_one_stage(self):
         found = [package / source for stage in STAGES.values() if stage.node for package, source in

@@ -5,7 +5,7 @@
 version_limits=(
     'meson ge 1.0' 'python3 ge 3.11' 'libuv1-dev ge 1.44' 'libnghttp2-dev ge 1.52' 'liburing-dev ge 2.3' 'libssl-dev ge 3.0'
     'liblmdb-dev lt 1.0' 'libraft-dev ge 0.22.1' 'libraft-dev lt 0.22.2' 'libcurl4-openssl-dev ge 7.85'
-    'libnats-dev ge 3.4' 'esbuild ge 0.17' 'node-llhttp ge 8.1' 'nodejs ge 20'
+    'libnats-dev ge 3.4' 'esbuild ge 0.17' 'node-llhttp ge 8.1'
 )
 declare -A offered # For each package, the installed version, or else the one that apt would install.
 list_options=()

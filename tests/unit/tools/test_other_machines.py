@@ -163,7 +163,7 @@ class Mac(unittest.TestCase):
 
 @unittest.skipIf(BASH != "/bin/bash", "Linux has a newer shell")
 class Fedora(Mac):
-    kernel, reason, advice = "Linux", "Fedora does not use.*(gcc meson|Node.js 20)", "dnf install podman"
+    kernel, reason, advice = "Linux", "Fedora does not use.*gcc meson|Node.js 26 or later", "dnf install podman"
 
 
 unittest.main()

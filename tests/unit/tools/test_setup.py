@@ -126,7 +126,18 @@ class Setup(unittest.TestCase):
 
     def test_an_old_node_is_found_before_any_change(self) -> None:
         for release in "bookworm", "trixie":
-            self.assertEqual(setup("node", release=release, absent="gcc", programs={"node": "exit 1"}, status=3).calls, [])
+            done = setup("node", release=release, absent="gcc", programs={"node": "exit 1"}, status=3)
+            self.assertEqual(done.calls, [])
+            self.assertRegex(done.said, "Node.js 26.*nodejs.org")
+
+    def test_the_build_and_the_default_stage_need_no_node(self) -> None:
+        for release in "bookworm", "trixie":
+            done = setup("build", "default", release=release, absent="gcc", programs={"node": "exit 127"})
+            self.assertRegex(done.calls[-1], "recommends gcc$")
+
+    def test_no_stage_installs_the_node_of_debian(self) -> None:
+        for release in "bookworm", "trixie":
+            self.assertEqual(setup("all", release=release, absent="nodejs npm", axe="axe.min.js").calls, [])
 
     def test_a_removal_is_named_and_confirmed(self) -> None:
         absent = "gcc-aarch64-linux-gnu postgresql-common"
