@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Adds the checkout service to the compose file's shop by docs/operations/containers.md: checkout_profile.py BUILD
 
-It needs root, the images of tests/support/container/images.py, Node.js 20, and a build of integrations/.
+It needs root, the images of tests/support/container/images.py, Node.js 26, and a build of integrations/.
 """
 import contextlib
 import subprocess

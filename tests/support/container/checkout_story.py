@@ -54,6 +54,8 @@ class CheckoutStory(Story):
         assert 'name="email"' in self.do(f"curl -sSf --insecure {self.url}/shop/sign-in?sale=launch")
         root_key = (self.compose.volume("config") / "root.key").read_text(encoding="utf-8").strip()
         assert self.compose.containers["checkout"].run("grep", "-rqsF", root_key, "/etc", "/var", "/run").returncode != 0
+        assert self.compose.containers["checkout"].output("id", "-u") == "10002\n"
+        self.compose.containers["checkout"].output("test", "-s", "/usr/local/share/doc/node/LICENSE")
 
     def check_restore(self) -> None:
         """Only the configuration and the backup are left. The caller provides Stripe and the mail server from now on."""

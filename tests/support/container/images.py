@@ -5,6 +5,7 @@
 
 No image registry is used. The base is a Debian root from mmdebstrap, reduced as the official slim image is. On it, `holdfast`
 and `holdfast-checkout` are built from the unmodified files in packaging/container, and `postgres` from the folder postgres/.
+The folder node/ and this machine's Node.js replace the official Node.js image.
 Layers and the compiler's cache are kept; remove BUILD/containers to start afresh.
 """
 import json
@@ -14,9 +15,11 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent))
+from container import node_release  # noqa: E402
 from own_mounts import unshare_mounts  # noqa: E402
 from skips import can_make_namespaces  # noqa: E402
 
@@ -37,11 +40,15 @@ def buildah(folder: pathlib.Path, *words: object, quiet: bool = True) -> str:
     return done.stdout.strip() if quiet else ""
 
 
+def has_image(folder: pathlib.Path, name: str) -> bool:
+    return name in buildah(folder, "images", "--format", "{{.Name}}:{{.Tag}}").split()
+
+
 def make_base(folder: pathlib.Path) -> str:
     """The name of a local image of the Debian release that the Containerfile names."""
     release = re.findall(r"^ARG BASE=.*/debian:(\w+)-slim$", CONTAINERFILE.read_text(encoding="utf-8"), re.MULTILINE)[0]
     name = f"localhost/debian:{release}"
-    if name not in buildah(folder, "images", "--format", "{{.Name}}:{{.Tag}}").split():
+    if not has_image(folder, name):
         archive = folder / "base.tar"
         subprocess.run(["mmdebstrap", "--variant=minbase", *(f"--dpkgopt={option}" for option in SLIM),
                         f"--customize-hook={NO_SERVICES}", release, archive], check=True)
@@ -53,11 +60,26 @@ def make_base(folder: pathlib.Path) -> str:
     return name
 
 
+def build_image(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, context: pathlib.Path, *options: str) -> None:
+    buildah(folder, "bud", "--isolation", "chroot", "--layers", "--pull-never", "--build-arg", f"BASE={base}",
+            *options, "--file", file, "--tag", name, context, quiet=False)
+
+
+def make_node_base(folder: pathlib.Path) -> str:
+    """The name of a local image with this machine's Node.js and npm."""
+    name = f"localhost/node:{node_release.version()}"
+    if not has_image(folder, name):
+        with tempfile.TemporaryDirectory(dir=folder / "tmp") as scratch:
+            release = pathlib.Path(scratch, "release")
+            node_release.copy_to(release)
+            build_image(folder, name, make_base(folder), HERE / "node/Containerfile", release)
+    return name
+
+
 def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, context: pathlib.Path, *options: str) -> None:
     """Writes the tree of the image to FOLDER/NAME/root, and its configuration to config.json beside it."""
     shutil.rmtree(folder / name, ignore_errors=True)
-    buildah(folder, "bud", "--isolation", "chroot", "--layers", "--pull-never", "--build-arg", f"BASE={base}",
-            *options, "--file", file, "--tag", name, context, quiet=False)
+    build_image(folder, name, base, file, context, *options)
     container = buildah(folder, "from", "--pull-never", name)
     (folder / name).mkdir()
     subprocess.run(["cp", "-a", buildah(folder, "mount", container), folder / name / "root"], check=True)
@@ -83,6 +105,7 @@ def main() -> None:
     build(folder, "holdfast", base, CONTAINERFILE, TOP)
     authority = os.environ.get("NODE_EXTRA_CA_CERTS")  # npm in the build must trust what npm trusts here.
     build(folder, "holdfast-checkout", base, CONTAINERFILE.with_suffix(".checkout"), TOP,
+          f"--build-arg=NODE_IMAGE={make_node_base(folder)}",
           *([f"--volume={authority}:/run/ca.pem:ro", "--build-arg=NODE_EXTRA_CA_CERTS=/run/ca.pem"] if authority else []))
     build(folder, "postgres", base, HERE / "postgres/Containerfile", HERE / "postgres")
 

@@ -3,8 +3,9 @@
 
     disks.py BUILD
 
-system.ext4 is Debian 13 with Docker, and is kept until its recipe changes. docker.ext4 has the images, and the volume with the
-demo's compiled programs. home.ext4 has the source tree, and a copy of integrations/, which must have been built.
+system.ext4 is Debian 13 with Docker and this machine's Node.js, and is kept until its recipe changes. docker.ext4 has the
+images, and the volume with the demo's compiled programs. home.ext4 has the source tree, and a copy of integrations/, which must
+have been built.
 """
 import os
 import pathlib
@@ -16,14 +17,14 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1]))
-from container import images  # noqa: E402
+from container import images, node_release  # noqa: E402
 from container.guest import store  # noqa: E402
 from container.runtime import run  # noqa: E402
 from skips import NO_NAMESPACES, can_make_namespaces  # noqa: E402
 
 NAMES = ("system.ext4", "docker.ext4", "home.ext4")
 PACKAGES = ("linux-image-cloud-amd64,tiny-initramfs,systemd-sysv,dbus,iproute2,apparmor,"
-            "docker.io,docker-cli,docker-compose,docker-buildx,curl,nodejs,python3,python3-yaml")
+            "docker.io,docker-cli,docker-compose,docker-buildx,curl,libatomic1,python3,python3-yaml")
 USER, USER_ID = "keeper", 1000
 HOME = pathlib.Path("/home/keeper")
 SOURCES = HOME / "holdfast"
@@ -45,11 +46,13 @@ def write_disk(disk: pathlib.Path, tree: pathlib.Path, owner: int = 0) -> None:
 
 
 def make_system(disk: pathlib.Path, tree: pathlib.Path) -> None:
-    stamp, recipe = disk.with_suffix(".recipe"), PACKAGES + (HERE / "configure").read_text(encoding="utf-8")
+    stamp = disk.with_suffix(".recipe")
+    recipe = PACKAGES + node_release.version() + (HERE / "configure").read_text(encoding="utf-8")
     if disk.exists() and stamp.exists() and stamp.read_text(encoding="utf-8") == recipe:
         return
     run("env", "INITRD=No", "mmdebstrap", "--variant=minbase", *(f"--dpkgopt={option}" for option in images.SLIM),
         f"--include={PACKAGES}", f'--customize-hook=chroot "$1" sh <{shlex.quote(str(HERE / "configure"))}', "trixie", tree)
+    shutil.copy(node_release.program(), tree / "usr/local/bin/node")
     for name in ("kernel", "initrd"):
         shutil.copy(tree / "boot" / name, disk.parent)
     write_disk(disk, tree)
@@ -74,7 +77,8 @@ def make_home(disk: pathlib.Path, tree: pathlib.Path) -> None:
 
 def compile_demo(built: pathlib.Path, sources: pathlib.Path, programs: pathlib.Path) -> list[str]:
     """Builds the demo's image, and in it the programs. Returns the names that the demo gives its image and its container."""
-    images.build(built, "holdfast-tools", images.make_base(built), sources / "tools/machine/Containerfile", sources / "tools")
+    base = images.make_node_base(built)
+    images.build(built, "holdfast-tools", base, sources / "tools/machine/Containerfile", sources / "tools")
     programs.mkdir(exist_ok=True)
     (sources / "build-demo").mkdir()
     container = images.buildah(built, "from", "--pull-never", "holdfast-tools")
