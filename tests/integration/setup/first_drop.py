@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Carries out docs/guides/first-drop.md on a host that boots systemd: first_drop.py BUILD|PACKAGE.deb
 
-The packages of step 1 are built on this machine, because the host has no network. pebble replaces Let's Encrypt, and stand-ins
-replace Stripe and the mail provider: only their addresses and secrets differ from the page. It needs a built integrations/.
+The packages of step 1 are built on this machine, because the host has no network. pebble replaces Let's Encrypt, a folder with
+this machine's Node.js replaces nodejs.org, and stand-ins replace Stripe and the mail provider: only their addresses and secrets
+differ from the page. It needs a built integrations/.
 """
 import csv
+import hashlib
 import json
 import re
 import shutil
@@ -15,6 +17,7 @@ import urllib.parse
 import harness  # noqa: F401
 import hosts
 from built_package import ROOT, run_with_package
+from container import node_release
 from installation import notices, upkeep
 from installation.pebble import start_pebble
 from installation.shop import expect
@@ -26,6 +29,7 @@ CONFIG = "/etc/holdfast-checkout/checkout.toml"
 CURL = "curl -sSf --cacert root.pem"
 HEALTH = "curl -sf http://127.0.0.1:8070/health"
 PHOTO = b"\xff\xd8\xff\xe0" + bytes(range(256)) * 2000
+NODE_RELEASES = "https://nodejs.org/dist/latest-v26.x"
 STRIPE_PORTS = {"test": 12111, "live": 12112}
 
 
@@ -54,6 +58,7 @@ class Shopkeeper(Reader):
         for tarball in folder.glob("*.tgz"):
             shutil.copy(tarball, self.host.root / "root")
         (self.host.root / "root/runner.jpg").write_bytes(PHOTO)
+        self.install_node(package.with_name("nodejs.org"))
         start_pebble(self.host)
         hosts.mount("--bind", "-o", "ro", ROOT / "integrations", self.host.root / "mnt")
         events = re.findall(r"`((?:checkout|charge|refund)\.[a-z_.]+)`(?=,| \|)", PAGE)
@@ -61,6 +66,14 @@ class Shopkeeper(Reader):
         self.outside = subprocess.Popen(self.host.command(
             f"NODE_EXTRA_CA_CERTS=root.pem node /mnt/checkout/dist/test/guide/outside.js {endpoint} {' '.join(events)}"),
             env=hosts.ENVIRONMENT, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+    def install_node(self, downloads):
+        shutil.copytree(downloads, self.host.root / "tmp/nodejs.org")
+        commands = section("1. Build the packages")[1][3]
+        expect(NODE_RELEASES in commands, "step 1 takes Node.js from elsewhere")
+        self.output("rm -f /usr/local/bin/{node,npm,npx}")  # The host inherits those of this machine.
+        self.output(commands.replace(NODE_RELEASES, "file:///tmp/nodejs.org"))
+        self.output("/usr/local/bin/node --version && /usr/local/bin/npm --version")
 
     def ask(self, command):
         print(command, file=self.outside.stdin, flush=True)
@@ -222,8 +235,20 @@ def test(folder, package):
         raise
 
 
+def pack_node(downloads):
+    """Writes an archive and its checksum, with the names that they have on nodejs.org."""
+    release = downloads / f"node-{node_release.version()}-linux-x64"
+    archive = downloads / f"{release.name}.tar.gz"
+    node_release.copy_to(release)
+    subprocess.run(["tar", "--use-compress-program=gzip --fast", "--remove-files", "-cf", archive, release.name],
+                   cwd=downloads, check=True)
+    checksum = hashlib.sha256(archive.read_bytes()).hexdigest()
+    (downloads / "SHASUMS256.txt").write_text(f"{checksum}  {archive.name}\n", encoding="utf-8")
+
+
 def pack(folder):
-    expect("\ntools/package --yes\nintegrations/pack\n" in section("1. Build the packages")[0][3], "step 1 has other commands")
+    expect(section("1. Build the packages")[2][3] == "tools/package --yes\nintegrations/pack\n", "step 1 has other commands")
+    pack_node(folder / "nodejs.org")
     subprocess.run([ROOT / "integrations/pack"], cwd=folder, check=True)
     subprocess.run(["npm", "pack", "--ignore-scripts", "--silent", ROOT / "integrations/vendure"], cwd=folder, check=True)
     for name in ("client", "checkout", "vendure"):
