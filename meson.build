@@ -3,7 +3,7 @@ project('holdfast', 'c',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
-    'c_std=gnu11',
+    'c_std=gnu2x',        # C23, under the name that Debian 12's Meson and compilers know
     'warning_level=3',
     'werror=true',
     'buildtype=debugoptimized',
@@ -22,6 +22,8 @@ add_project_arguments(cc.get_supported_arguments(
   '-Wcast-align', '-Wcast-qual', '-Wformat=2', '-Wimplicit-fallthrough', '-Wswitch-enum', '-Wvla',
   '-Wundef', '-Wno-missing-field-initializers',
   '-fstack-protector-strong', '-fno-strict-overflow'), language: 'c')
+# Since GCC 15, an initializer need not clear the rest of a union, or padding. Records are compared and hashed as bytes.
+add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=all'), language: 'c')
 if not sanitized and get_option('buildtype') != 'debug'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif

@@ -4,8 +4,9 @@ import subprocess
 
 from stages import Build
 
-# The compilers of Debian 12 and 13. What another version warns of must not keep the tests from running.
-WITHOUT_WARNINGS = {"gcc": ("12", "14"), "clang": ("14", "19")}
+# The current GCC, and the compilers of Debian 12 and 13.
+# What another version warns of must not keep the tests from running.
+WITHOUT_WARNINGS = {"gcc": ("12", "14", "16"), "clang": ("14", "19")}
 
 
 def cached(compiler: str) -> str:
