@@ -170,7 +170,7 @@ class Building(unittest.TestCase):
         build = Build("build", "gcc", ())
         with tempfile.TemporaryDirectory() as top, unittest.mock.patch.dict(os.environ, PATH=top):
             self.assertEqual(toolchain.environment(build), {"CC": "gcc", "CC_LD": "bfd"})
-            for version, options in (("12", ()), ("14.2.0", ()), ("15", ("-Dwerror=false",))):
+            for version, options in (("12", ()), ("14.2.0", ()), ("16.2.0", ()), ("15", ("-Dwerror=false",))):
                 pathlib.Path(top, "gcc").write_text(f"#!/bin/sh\necho {version}\n")
                 pathlib.Path(top, "gcc").chmod(0o755)
                 self.assertEqual(toolchain.options(build), options)
