@@ -15,10 +15,12 @@ async function lookUp(file: string, { host, port }: Server, { all }: PostgresUrl
     try {
         const status = await handle.stat()
         if (!status.isFile() || status.mode & GROUP_AND_OTHERS) throw new Error(`${file} must be a file with the mode 0600`)
-        const password = await new Promise<string | undefined>(resolve =>
-            pgpass.getPassword({ host, port, database: all.dbname, user: all.user }, handle.createReadStream(), resolve))
-        if (password === undefined) throw new Error(`${file} has no line for this server, database and user`)
-        return password
+        const connection = { host, port, database: all.dbname, user: all.user }
+        const entries = (await handle.readFile("utf8")).split(/\r?\n/).map(line => pgpass.parseLine(line))
+        // Release 0.6.0 used the last matching line, as pg does. libpq and pgpass.getPassword use the first.
+        const match = entries.findLast(entry => entry && pgpass.isValidEntry(entry) && pgpass.match(connection, entry))
+        if (!match) throw new Error(`${file} has no line for this server, database and user`)
+        return match.password
     } finally {
         await handle.close()
     }

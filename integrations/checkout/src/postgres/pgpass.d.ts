@@ -1,5 +1,9 @@
 /** The package's main function cannot be given a file. */
 declare module "pgpass/lib/helper.js" {
-    export function getPassword(connection: { host: string, port: number, database: string, user: string },
-        file: NodeJS.ReadableStream, done: (password: string | undefined) => void): void
+    interface Entry {
+        password: string
+    }
+    export function parseLine(line: string): Entry | null
+    export function isValidEntry(entry: Entry): boolean
+    export function match(connection: { host: string, port: number, database: string, user: string }, entry: Entry): boolean
 }
