@@ -24,6 +24,13 @@ test("the sender, the subject and both parts survive their encoding", async () =
     }
 })
 
+test("the sender's name needs no quotes", () => {
+    for (const name of ["Shop", "Shop @ Home", "@shop", "other@mail.example", '12" Records']) {
+        assert.deepEqual(parseSender(`${name} <shop@shop.example>`),
+            { address: "shop@shop.example", header: `${JSON.stringify(name)} <shop@shop.example>` })
+    }
+})
+
 const REPLIES_TO_RCPT: Record<Refusal, string[]> = {
     "unknown recipient": ["550 No such user", "550-5.1.1 Check the address\n550 5.1.1 and try again", "550 Unrouteable address",
         "550 <sender.later@mail.example>: User unknown in relay recipient table", "556 5.1.10 Null MX",

@@ -16,9 +16,17 @@ function headerText(text: string, asPlain = (line: string) => line): string {
     return /[^ -~]|=\?/.test(line) ? encodeWord(line, "B", 52) : asPlain(line)
 }
 
+/** The library refuses some names that the configuration accepts, such as one with an unquoted @. They are taken literally. */
+function splitSender(from: string): { name: string, address: string } {
+    const mailbox = addressparser(from, { flatten: true }).find(entry => entry.address)
+    if (mailbox) return mailbox
+    const [, name = "", address = from] = /^([^<]*)<(.*)>$/.exec(from) ?? []
+    return { name: name.trim(), address: address.trim() }
+}
+
 /** The option mail.from, for the envelope and for the header. */
 export function parseSender(from: string): { address: string, header: string } {
-    const { name = "", address: given = from } = addressparser(from, { flatten: true }).find(entry => entry.address) ?? {}
+    const { name, address: given } = splitSender(from)
     // Providers can compare the local part with the verified sender's by case.
     const address = `${given.split("@")[0]}@${(normalizeAddress(given) ?? given).split("@")[1]}`
     return { address, header: name ? `${headerText(name, quoteString)} <${address}>` : address }
