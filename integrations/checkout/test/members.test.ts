@@ -76,7 +76,7 @@ test("bad rows are named", async () => {
 async function postTrackingList(file: string | Buffer): Promise<Response> {
     const body = new FormData()
     body.set("token", await warehouse.token())
-    body.set("list", new Blob([file]))
+    body.set("list", new Blob([Buffer.from(file)]))
     return fetch(`${shop.url}/staff/tracking`, { method: "POST", body, headers: warehouse.headers, redirect: "manual" })
 }
 

@@ -2,7 +2,6 @@
 import assert from "node:assert/strict"
 import { execFileSync, spawnSync } from "node:child_process"
 import { mkdirSync, rmSync } from "node:fs"
-import { createRequire } from "node:module"
 import { after, test } from "node:test"
 import { fileURLToPath } from "node:url"
 import { VendureProcess } from "./carts/processes.js"
@@ -24,8 +23,7 @@ function buildRelease(): string {
     const paths = ["tsconfig.base.json", "vendure/package.json", "vendure/tsconfig.json", "vendure/src"]
     const input = execFileSync("git", ["-C", ROOT, "archive", `${RELEASE}:integrations`, ...paths])
     execFileSync("tar", ["-x"], { cwd: folder, input })
-    const tsc = createRequire(import.meta.url).resolve("typescript/bin/tsc")
-    execFileSync(process.execPath, [tsc, "--noCheck", "--project", "vendure"],
+    execFileSync(`${ROOT}integrations/node_modules/.bin/tsc`, ["--noCheck", "--project", "vendure"],
         { cwd: folder, stdio: ["ignore", process.stderr, "inherit"] })
     return new URL("vendure/dist/src/index.js", folder).href
 }

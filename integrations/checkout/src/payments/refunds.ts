@@ -250,6 +250,7 @@ export class Refunds {
                 } else if (isKeyUsedUp(error) && !emptiesCharge(this.money, plan.refund)) {
                     await this.storeDebt({ ...plan.debt, obstacle: "unconfirmed" })
                     await this.alert({ problem: "unconfirmed", amount: plan.refund, occasion: String(this.money.refunds.length) })
+                    // eslint-disable-next-line preserve-caught-error -- messageOf would append a cause to the text in the job's row.
                     throw new Error(`${ISOLATED} Stripe has answered a partial refund with an error.`)
                 }
                 throw error

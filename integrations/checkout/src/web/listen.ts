@@ -30,7 +30,7 @@ function optionsFor(app: Express): http.ServerOptions {
     class ServerResponse<Request extends http.IncomingMessage> extends http.ServerResponse<Request> {}
     app.request = Object.setPrototypeOf(IncomingMessage.prototype, app.request) as Express["request"]
     app.response = Object.setPrototypeOf(ServerResponse.prototype, app.response) as Express["response"]
-    return { ...TIMEOUTS, IncomingMessage, ServerResponse: ServerResponse as typeof http.ServerResponse }
+    return { ...TIMEOUTS, IncomingMessage, ServerResponse }
 }
 
 function httpsServer(app: Express, file: string, log: Logger): https.Server {

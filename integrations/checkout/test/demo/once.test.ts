@@ -25,5 +25,5 @@ test("without a recent Node.js or a container engine, it says how to get one bef
     }
     const { status, stderr } = spawnSync(SCRIPT, { encoding: "utf8", env: { PATH: `${dir}:${process.env.PATH}` } })
     assert.equal(status, 1)
-    assert.match(stderr, /Node\.js 20.*apt install nodejs npm.*nodejs\.org.*Docker or Podman.*dependencies\.md lists\.\n$/s)
+    assert.match(stderr, /Node\.js 26.*nodejs\.org\/en\/download.*Docker or Podman.*dependencies\.md lists\.\n$/s)
 })

@@ -41,7 +41,7 @@ export class Scrambler {
     private accept(request: IncomingMessage, body: Buffer): void {
         const number = ++this.counts.received
         const headers = Object.entries(request.headers).filter(([name]) => /^(content-type|stripe-|webhook-|ce-)/.test(name))
-            .map(([name, value]) => [name, String(value)])
+            .map(([name, value]): [string, string] => [name, String(value)])
         const post = () => fetch(this.target + request.url, { method: "POST", headers, body })
         void this.deliver(post, this.random() * DELAY_MAX_MS).then(() => {
             if (number < this.newestDelivered) this.counts.overtaken++

@@ -102,7 +102,7 @@ export class StaffMember {
     }
 
     async upload(file: string | Buffer): Promise<StaffPage> {
-        return this.open("/staff/tracking", { token: await this.token(), list: new Blob([file]) })
+        return this.open("/staff/tracking", { token: await this.token(), list: new Blob([Buffer.from(file)]) })
     }
 
     async download(path: string): Promise<Fields[]> {
