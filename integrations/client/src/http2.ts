@@ -1,4 +1,4 @@
-// Sends all requests of a client over one HTTP/2 connection. Node's fetch cannot: it sends a POST only on an idle connection.
+// Sends all requests of a client over one HTTP/2 connection. Unlike fetch, it replaces a connection that falls silent.
 import { once } from "node:events"
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from "node:http2"
 import { text } from "node:stream/consumers"

@@ -1,6 +1,7 @@
 // Sends one request until it has a definite result, by the rules of docs/guides/catalogue.md, "Retry safely".
 import { setTimeout as sleep } from "node:timers/promises"
 import { HoldfastError, OutcomeUnknownError } from "./errors.js"
+import { fetchHttp1 } from "./http1.js"
 import type { Schemas } from "./types.js"
 
 const FIRST_PAUSE_MS = 100
@@ -45,7 +46,7 @@ export interface Reply {
 export type Transport = (request: Request, signal: AbortSignal) => Promise<Reply>
 
 export async function fetchTransport({ url, method, headers, body }: Request, signal: AbortSignal): Promise<Reply> {
-    const response = await fetch(url, { method, headers, body, redirect: "manual", signal })
+    const response = await fetchHttp1(url, { method, headers, body, redirect: "manual", signal })
     return { url, status: response.status, headers: response.headers, text: await response.text() }
 }
 

@@ -2,10 +2,13 @@
 import assert from "node:assert/strict"
 import { execFileSync } from "node:child_process"
 import { once } from "node:events"
+import { setGlobalProxyFromEnv } from "node:http"
+import { createSecureServer } from "node:http2"
 import https from "node:https"
 import { createRequire } from "node:module"
-import type { AddressInfo } from "node:net"
+import type { AddressInfo, Socket } from "node:net"
 import { test } from "node:test"
+import { getCACertificates, setDefaultCACertificates } from "node:tls"
 import { SignJWT } from "jose"
 import { Webhook } from "standardwebhooks"
 import { Holdfast, signUserToken, verifyOrderToken, verifyWebhook } from "../src/index.js"
@@ -39,6 +42,36 @@ test("an untrusted certificate fails at the first attempt, and is no unknown out
     const holdfast = new Holdfast({ url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, token: undefined })
     await assert.rejects(holdfast.placeOrder({ sale_id: "a", lines: [] }), { name: "Error", message: /self-signed/ })
     assert.equal(connections, 1)
+})
+
+test("a connection that falls silent is not used again, even if the server offers HTTP/2", async t => {
+    const pem = execFileSync("sh", ["-c",
+        "openssl req -x509 -newkey ed25519 -nodes -subj /CN=x -addext subjectAltName=IP:127.0.0.1 -keyout - 2>/dev/null"])
+    const authorities = getCACertificates(), sockets: Socket[] = []
+    let silentPort: number | undefined
+    const server = createSecureServer({ key: pem, cert: pem, allowHTTP1: true }, (request, response) => {
+        silentPort ??= request.socket.remotePort
+        if (request.socket.remotePort !== silentPort) response.writeHead(204).end()
+    }).on("connection", (socket: Socket) => sockets.push(socket)).listen(0, "127.0.0.1")
+    setDefaultCACertificates([pem])
+    t.after(() => {
+        setDefaultCACertificates(authorities)
+        server.close()
+        for (const socket of sockets) socket.destroy()
+    })
+    await once(server, "listening")
+    const holdfast = new Holdfast({ url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, timeoutMs: 2000 })
+    await assert.rejects(holdfast.call("removeDenial", { path: { user: "ada" } }), { name: "OutcomeUnknownError" })
+    await holdfast.call("removeDenial", { path: { user: "ada" } })
+})
+
+test("a proxy that the program has set for fetch applies", async t => {
+    const gateway = await serve((_, response) => response.writeHead(500).end())
+    const proxy = await serve((_, response) => response.writeHead(204).end())
+    t.after(gateway.close)
+    t.after(proxy.close)
+    t.after(setGlobalProxyFromEnv({ http_proxy: proxy.url }))
+    await new Holdfast({ url: gateway.url, timeoutMs: 5000 }).call("removeDenial", { path: { user: "ada" } })
 })
 
 test("a call that cannot be right is not sent", async t => {

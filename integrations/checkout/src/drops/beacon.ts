@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto"
 import type { Config } from "../config.js"
 import { messageOf } from "../errors.js"
+import { fetchHttp1 } from "../http1.js"
 import { Refusal } from "../staff/input.js"
 
 /** These three are from https://api.drand.sh/info. The chain's scheme is pedersen-bls-chained. */
@@ -55,7 +56,7 @@ async function isSigned(publicKey: string, round: number, previous: Buffer, sign
 }
 
 async function download(url: string): Promise<string> {
-    const response = await fetch(url, { redirect: "error", signal: AbortSignal.timeout(RELAY_TIMEOUT_MS) })
+    const response = await fetchHttp1(url, { redirect: "error", signal: AbortSignal.timeout(RELAY_TIMEOUT_MS) })
     if (!response.ok || !response.body) {
         await response.body?.cancel()
         throw new Error(`The status is ${response.status}.`)

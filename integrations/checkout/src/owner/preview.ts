@@ -6,6 +6,7 @@
  * form token, and which can connect to nothing but the page's static files.
  */
 import { dropPath, requireDrop, type Drop } from "../drops/drops.js"
+import { fetchHttp1 } from "../http1.js"
 import type { Service } from "../service.js"
 import { Refusal } from "../staff/input.js"
 import { hashOf, link, type Visit } from "../staff/layout.js"
@@ -50,7 +51,7 @@ export function previewPath(id: string): string {
 /** `pictureHosts` is the gateway's option of that name, so the preview omits the same pictures as the published page. */
 async function fetchSalePage({ config }: Service, id: string): Promise<{ markup: string, pictureHosts: string }> {
     const url = `${config.holdfast.api_url ?? config.holdfast.url}/s/${encodeURIComponent(id)}`
-    const response = await fetch(url, { signal: AbortSignal.timeout(GATEWAY_MS) }).catch(() => undefined)
+    const response = await fetchHttp1(url, { signal: AbortSignal.timeout(GATEWAY_MS) }).catch(() => undefined)
     const markup = await response?.text() ?? ""
     if (!response?.ok || !/<head>.*<body>.*<holdfast-sale/s.test(markup)) throw new Refusal(UNAVAILABLE, 503)
     const sources = /img-src ([^;,]*)/.exec(response.headers.get("content-security-policy") ?? "")?.[1] ?? "* data:"

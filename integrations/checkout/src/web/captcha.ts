@@ -1,6 +1,7 @@
 /** Cloudflare Turnstile and hCaptcha, which differ only in their addresses and names. */
 import type { Request } from "express"
 import type { Config } from "../config.js"
+import { fetchHttp1 } from "../http1.js"
 import { field, html, type Html } from "./html.js"
 
 type Captcha = NonNullable<Config["sign_in"]["captcha"]>
@@ -27,7 +28,7 @@ export async function solvedCaptcha(captcha: Captcha, request: Request): Promise
     const { verify, name } = PROVIDERS[captcha.provider]
     const token = field(request, `${name}-response`)
     if (!token) return false
-    const response = await fetch(captcha.verify_url ?? verify, {
+    const response = await fetchHttp1(captcha.verify_url ?? verify, {
         method: "POST", signal: AbortSignal.timeout(10_000),
         body: new URLSearchParams({ secret: captcha.secret_file.newest, response: token, remoteip: request.ip ?? "" }),
     })
