@@ -7,7 +7,7 @@
  */
 import { existsSync, readFileSync } from "node:fs"
 import path from "node:path"
-import type { ConnectionOptions } from "node:tls"
+import { getCACertificates, type ConnectionOptions } from "node:tls"
 import { messageOf } from "../errors.js"
 import { PostgresRefusal } from "./refusal.js"
 import type { Parameters, PostgresUrl, Server } from "./url.js"
@@ -40,9 +40,6 @@ const OPTIONAL_PLAIN: Transport = {
 /** The files that libpq looks for in ~/.postgresql. */
 const DEFAULT_FILES = { sslrootcert: "root.crt", sslcert: "postgresql.crt", sslkey: "postgresql.key" }
 const FILE_PARAMETERS = Object.keys(DEFAULT_FILES)
-
-/** Where Linux distributions keep the host's authorities. Node.js 20 uses a list of its own by default. */
-const SYSTEM_AUTHORITIES = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"]
 
 const UNTRUSTED = ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", "SELF_SIGNED_CERT_IN_CHAIN", "DEPTH_ZERO_SELF_SIGNED_CERT",
     "UNABLE_TO_GET_ISSUER_CERT", "UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "CERT_SIGNATURE_FAILURE"]
@@ -77,16 +74,22 @@ function readFile(parameter: string, file: string): Buffer {
     }
 }
 
+function readAuthorities(sslrootcert: string, { SSL_CERT_FILE }: Parameters): Buffer | string[] {
+    if (sslrootcert !== "system") return readFile("sslrootcert", sslrootcert)
+    if (SSL_CERT_FILE) return readFile("sslrootcert", SSL_CERT_FILE)
+    // Node.js reads the host's store only once, and lists an authority for each file that contains it.
+    return [...new Set(getCACertificates("system"))]
+}
+
 function encrypted(mode: Mode, parameters: Parameters, environment: Parameters): Transport {
     const { sslrootcert, sslcert, sslkey, sslpassword } = parameters
     const verification = verificationOf(mode, parameters)
-    const authorities = sslrootcert === "system" ? environment.SSL_CERT_FILE || SYSTEM_AUTHORITIES.find(existsSync) : sslrootcert
     const options = (): ConnectionOptions => {
-        if (verification === "authority" && !authorities) throw new PostgresRefusal("sslmode=verify-ca needs sslrootcert")
+        if (verification === "authority" && !sslrootcert) throw new PostgresRefusal("sslmode=verify-ca needs sslrootcert")
         return {
             ...verification === "none" && { rejectUnauthorized: false },
             ...verification === "authority" && { checkServerIdentity: () => undefined },
-            ...verification !== "none" && authorities && { ca: readFile("sslrootcert", authorities) },
+            ...verification !== "none" && sslrootcert && { ca: readAuthorities(sslrootcert, environment) },
             ...sslcert && { cert: readFile("sslcert", sslcert) },
             ...sslcert && sslkey && { key: readFile("sslkey", sslkey), passphrase: sslpassword },
         }
