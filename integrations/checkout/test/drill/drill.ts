@@ -37,7 +37,7 @@ class Drill {
     readonly faults: Faults
     /** Rejects when something fails in the background. */
     readonly failure: Promise<never>
-    private fail: (error: unknown) => void = () => undefined
+    private readonly fail: (error: unknown) => void
     private readonly winners: Winners
     private readonly visitors: Visitor[]
     private readonly losers: Visitor[] = []
@@ -46,7 +46,9 @@ class Drill {
     constructor(private readonly options: Options, private readonly shop: Shop, private readonly sale: string,
                 private readonly events: { stripe: Scrambler, holdfast: Scrambler }) {
         const { seed, units, buyers, paymentTimeoutMs } = options
-        this.failure = new Promise((_, reject) => this.fail = reject)
+        const { promise, reject } = Promise.withResolvers<never>()
+        this.failure = promise
+        this.fail = reject
         this.faults = new Faults(shop, options, this.fail)
         this.winners = new Winners(shop, units, paymentTimeoutMs, seeded(seed, "winners"), this.fail)
         const crowd = Array.from({ length: buyers }, (_, i) => new Visitor(shop, sale, i + 1))
