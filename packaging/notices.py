@@ -5,13 +5,16 @@
 
 There is no list to maintain. Ninja knows the sources, headers and static libraries that went into each target, and dpkg
 knows their packages. Headers count, because they can hold code: most of xxHash and liburing is compiled in that way.
-A file that belongs to no Debian package is an error, because its terms are unknown.
+A file that belongs to no Debian package is an error, because its terms are unknown. The compiler's own headers are left out,
+so the compiler may come from elsewhere: the licences of GCC and Clang ask for no notice in compiled programs.
 """
 import argparse
 import collections
+import itertools
 import json
 import pathlib
 import re
+import shlex
 import subprocess
 import sys
 import urllib.parse
@@ -33,6 +36,12 @@ def output_of(*words: object) -> str:
     return subprocess.run(list(map(str, words)), stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
+def compiler_headers(build: pathlib.Path) -> pathlib.Path:
+    command = json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))[0]["command"]
+    compiler = itertools.takewhile(lambda word: not word.startswith("-"), shlex.split(command))
+    return pathlib.Path(output_of(*compiler, "-print-file-name=include").strip()).resolve()
+
+
 def compiled_in(build: pathlib.Path, targets: Sequence[str]) -> set[pathlib.Path]:
     """The files from outside the project that are part of these targets, which must have been built."""
     names = {line.strip("'") for line in output_of("ninja", "-C", build, "-t", "inputs", *targets).splitlines()}
@@ -42,9 +51,9 @@ def compiled_in(build: pathlib.Path, targets: Sequence[str]) -> set[pathlib.Path
         sys.exit(f"notices: build {' '.join(targets)} first")
     names.update(line.strip() for line in headers.splitlines())
     info = json.loads((build / "meson-info/meson-info.json").read_text(encoding="utf-8"))
-    own = {build.resolve(), pathlib.Path(info["directories"]["source"]).resolve()}
+    left_out = {build.resolve(), pathlib.Path(info["directories"]["source"]).resolve(), compiler_headers(build)}
     files = {(build / name).resolve() for name in names if name.endswith((".a", ".c", ".h"))}
-    return {file for file in files if own.isdisjoint(file.parents)}
+    return {file for file in files if left_out.isdisjoint(file.parents)}
 
 
 def find_owners(files: Iterable[pathlib.Path]) -> dict[pathlib.Path, str]:
