@@ -129,7 +129,7 @@ class Runner:
                 node.interrupt()
 
     def test_in_foreground(self, name: str, stage: Stage, runs: list[Run], prepared: concurrent.futures.Future[bool]) -> None:
-        if not runs and not stage.node:
+        if not runs and not (stage.node and (stage.node.checks or stage.node.packages)):
             return
         sys.stdout.write(f"\n== {name}\n")  # One write, so that the background cannot print into the line.
         with self.timing(name):

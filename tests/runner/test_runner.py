@@ -175,6 +175,16 @@ class Building(unittest.TestCase):
                 pathlib.Path(top, "gcc").chmod(0o755)
                 self.assertEqual(toolchain.options(build), options)
 
+    def test_an_old_compiler_does_not_hide_a_recent_one(self):
+        with tempfile.TemporaryDirectory() as top:
+            programs = [pathlib.Path(top, version, "gcc") for version in ("12", "16.2.0", "9")]
+            for program in programs:
+                program.parent.mkdir()
+                program.write_text(f"#!/bin/sh\necho {program.parent.name}\n")
+                program.chmod(0o755)
+            with unittest.mock.patch.dict(os.environ, PATH=os.pathsep.join(str(program.parent) for program in programs)):
+                self.assertEqual(toolchain.environment(Build("build", "gcc", ()))["CC"], str(programs[1]))
+
 
 class FindingNode(unittest.TestCase):
     def test_an_old_node_does_not_hide_a_recent_one(self):
