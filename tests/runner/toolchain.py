@@ -28,7 +28,8 @@ def find(compiler: str) -> str:
 
 
 def environment(build: Build) -> dict[str, str]:
-    return {"CC": cached(shlex.quote(find(build.compiler))), "CC_LD": build.linker if shutil.which(f"ld.{build.linker}") else "bfd"}
+    compiler = shlex.quote(find(build.compiler))
+    return {"CC": cached(compiler), "CC_LD": build.linker if shutil.which(f"ld.{build.linker}") else "bfd"}
 
 
 def options(build: Build) -> tuple[str, ...]:
