@@ -37,8 +37,8 @@ def main() -> int:
         findings += findings_of([programs / "eslint", "--config", tools / "eslint.config.mjs", "--max-warnings=0", *new], top)
     typed = [name for name in new if name.endswith("ts") and not TEST.search(name)]
     if typed:
-        findings += findings_of([programs / "tsc", "--noEmit", "--strict", "--skipLibCheck", "--target", "es2022", "--module",
-                                 "nodenext", "--typeRoots", tools / "node_modules/@types", *typed], top)
+        findings += findings_of([programs / "tsc", "--noEmit", "--strict", "--skipLibCheck", "--target", "es2025", "--module",
+                                 "nodenext", "--typeRoots", tools / "node_modules/@types", "--types", "node", *typed], top)
     print(findings or f"{len(new)} new files, no finding")
     return 1 if findings else 0
 
