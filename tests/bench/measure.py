@@ -58,7 +58,8 @@ class Cluster:
         # Without PostgreSQL events stay: room for those of all runs, each order keeps two places.
         config = pathlib.Path(self.dir, "node.conf")
         config.write_text(f"events-max = {max(16000000, 2 * orders_max)}\norders-max = {orders_max}\n"
-                          f"idempotency-max = {max(8000000, orders_max)}\n{settings}")
+                          f"idempotency-max = {max(8000000, orders_max)}\n"
+                          f"eligibilities-max = {max(8000000, orders_max)}\n{settings}")
         if not encrypted:  # a demo that finds a cluster key uses it
             os.mkdir(f"{self.dir}/secrets", 0o700)
             key = pathlib.Path(self.dir, "secrets/cluster-key")
