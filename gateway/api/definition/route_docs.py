@@ -742,7 +742,7 @@ STOCK = {
         - In such a cluster, another count under the same key can be mistaken for a retry.
 
         After a restore, a count [treats the units of lost orders as sold](../guides/warehouse.md#counting-after-a-restore), and
-        its response has their number in `held_back`. In an [older data format](upgraded-clusters.md#older-data-formats), that number
+        its response has their number in `held_back`. In an [older data format](upgraded-clusters.md), that number
         comes from PostgreSQL, and a count can get 503 `ARCHIVE_AWAY` while PostgreSQL is unavailable.
         """,
         problems="NOT_FOUND, SKU_HAS_PARTS, STALE_VERSION, INVALID_REQUEST (more unshipped than sold units), "

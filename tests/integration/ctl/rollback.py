@@ -39,7 +39,8 @@ class UpgradedShop(Shop):
             for host in hosts:
                 node = stack.enter_context(subprocess.Popen([program, "--config", host.dir / "node.ini"]))
                 stack.callback(node.terminate)
-            wait("the format", lambda: (hosts[0].ctl_json("cluster", "format", status=None) or {}).get("format") == self.data_format)
+            wait("the format",
+                 lambda: (hosts[0].ctl_json("cluster", "format", status=None) or {}).get("format") == self.data_format)
 
     def set_up(self, **how):
         host = super().set_up(**how)

@@ -59,7 +59,8 @@ def totals(report: dict[str, Any]) -> tuple[int, int, int]:
 
 def test_which_orders_count() -> None:
     require_postgres()
-    with cluster_with_postgres(BUILD, *RETENTION, gateway=False, holdfastd=first_format.program(BUILD, 8)) as (cluster, database, url):
+    in_format_8 = first_format.program(BUILD, 8)
+    with cluster_with_postgres(BUILD, *RETENTION, gateway=False, holdfastd=in_format_8) as (cluster, database, url):
         shop = Shop(cluster)
         shop.ctl("sale", "put", "drop", "--offer", "mug=100", "--currency", "EUR", "--opens", "now", "--closes", "+2h",
                  "--rehearsal")
