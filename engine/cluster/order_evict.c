@@ -10,6 +10,7 @@
 
 #include "engine/cluster/database.h"
 #include "engine/orders/order.h"
+#include "engine/state/status.h"
 
 #define GRACE_MS           2000 /* twice the longest wait of a client after BUSY */
 #define ORDERS_PER_COMMAND 2    /* a refund after an exchange needs both orders */
@@ -45,4 +46,25 @@ void order_evict_step(struct engine *e)
     } else {
         order_evict_enqueue(e, slot);
     }
+}
+
+static uint32_t count_free(const struct engine *e, enum table_id id)
+{
+    return e->tables.table[id].records_allowed - 1 - slab_live(e, id);
+}
+
+uint32_t engine_recall_room(const struct engine *e)
+{
+    if (order_evict_due_ms(e) == INT64_MAX) {
+        return UINT32_MAX;
+    }
+    const uint32_t line_records_max = (ORDER_LINES_MAX + LINES_PER_RECORD - 1) / LINES_PER_RECORD;
+    const uint32_t rooms[] = {count_free(e, TABLE_ORDER), count_free(e, TABLE_USER),
+                              count_free(e, TABLE_MEMBER),
+                              count_free(e, TABLE_LINES) / line_records_max};
+    uint32_t least = UINT32_MAX;
+    for (size_t i = 0; i < ARRAY_COUNT(rooms); i++) {
+        least = rooms[i] < least ? rooms[i] : least;
+    }
+    return least;
 }

@@ -50,6 +50,9 @@ struct wanted_user engine_wanted_user(const struct engine *e);
 struct str engine_wanted_owner(const struct engine *e, uint64_t order);
 /* Whether memory has recalled orders that will leave it when their room is needed. */
 bool engine_can_evict_orders(const struct engine *e);
+/* While recalled orders are leaving to make room: how many more are sure to fit now. At other times it is UINT32_MAX, because
+ * waiting would not help. */
+uint32_t engine_recall_room(const struct engine *e);
 /* Whether anybody waits in the waiting line of any sale. */
 bool engine_has_waiting_entries(const struct engine *e);
 /* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */

@@ -4,6 +4,7 @@
  *                          ▲                │ away                      │ read too early: wanted
  *                          └── a second ────┴────────▶ failed ◀─────────┘ no room, does not fit
  *
+ * While recalled orders are making room, an order stays wanted until it fits, or until its command no longer comes.
  * While all places are taken, an order waits: its command is BUSY and comes again. The totals of a user take the place of the
  * order that needs them.
  *
@@ -25,7 +26,8 @@
 #include "server/group/user_totals.h"
 #include "storage/postgres/reader/archive.h"
 
-#define FAILED_MS 1000 /* commands that come again meanwhile are told at once */
+#define FAILED_MS    1000 /* commands that come again meanwhile are told at once */
+#define ABANDONED_MS 2000 /* twice the longest wait of a client after BUSY */
 
 #define OWNERS_MAX 1024 /* the oldest note gives way, and its order is read again */
 #define OWNER_MS   5000 /* a note is valid for so long: an erasure changes the owner */
@@ -43,6 +45,7 @@ struct recall {
     uint64_t order;
     uint64_t read_index;        /* it was not in memory then, and is read after it */
     enum archive_detail detail; /* with which it is read */
+    uint64_t asked_ms;          /* when it was last wanted, or a command came for it */
     uint64_t failed_ms;
     char asker[ID_SIZE_MAX + 1]; /* the user who must own it; empty: anybody may */
     struct reply refusal;        /* RECALL_FAILED: what commands get */
@@ -99,6 +102,7 @@ static void take_place(struct recalls *r, struct recall *x, uint64_t order, stru
 static void want(struct recall *x)
 {
     x->state = RECALL_WANTED;
+    x->asked_ms = uv_now(x->owner->group->loop);
     x->owner->wanted++;
 }
 
@@ -184,6 +188,7 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
         }
         want(x);
     }
+    x->asked_ms = uv_now(g->loop);
     return HOLDFAST__STATUS__STATUS_BUSY;
 }
 
@@ -212,6 +217,7 @@ bool recalls_hold(struct recalls *r, const struct command *c)
         take_place(r, x, order, STR_LITERAL(""));
         want(x);
     }
+    x->asked_ms = uv_now(g->loop);
     return x->state == RECALL_WANTED || x->state == RECALL_READING;
 }
 
@@ -326,43 +332,71 @@ static void read_cb(void *ctx, struct archive_answer *answer)
     archive_answer_free(answer);
 }
 
-void recalls_turn(struct recalls *r)
+static void start_read(struct recalls *r, struct recall *x)
+{
+    const struct group *g = r->group;
+    x->state = RECALL_READING;
+    x->read_index = engine_index(g->engine);
+    if (!x->of_user && engine_has_every_order(g->engine)) { /* what is not in memory is nowhere */
+        const struct archive_answer none = {.outcome = ARCHIVE_ABSENT};
+        propose(x, &none);
+        return;
+    }
+    if (g->archive == NULL) { /* one has left since it was wanted */
+        fail_away(x);
+        return;
+    }
+    r->reading++;
+    if (x->of_user) {
+        user_totals_restart(&x->totals);
+        user_totals_read(&x->totals, g, read_cb, x);
+        return;
+    }
+    x->detail = detail_needed(g->engine);
+    archive_get_order(g->archive, x->order,
+                      engine_events_acked(g->engine, order_id_shard(x->order)), x->detail, read_cb,
+                      x);
+}
+
+/* How many more orders may be read now. One that finds no room would be read again with each retry of its command. */
+static uint32_t count_room(const struct recalls *r)
+{
+    uint32_t room = engine_recall_room(r->group->engine);
+    for (uint32_t i = 0; room > 0 && room != UINT32_MAX && i < RECALLS_MAX; i++) {
+        const struct recall *x = &r->places[i];
+        bool is_coming = x->state == RECALL_READING || x->state == RECALL_PROPOSED;
+        room -= is_coming && !x->of_user ? 1 : 0;
+    }
+    return room;
+}
+
+static bool is_still_wanted(const struct recall *x)
 {
     static struct order_view view;
-    const struct group *g = r->group;
+    const struct group *g = x->owner->group;
+    if (g->ended || g->role != REPLICA_LEADER || uv_now(g->loop) - x->asked_ms > ABANDONED_MS) {
+        return false;
+    }
+    return x->of_user || !engine_get_order(g->engine, x->order, &view);
+}
+
+void recalls_turn(struct recalls *r)
+{
+    uint32_t room = r->wanted > 0 ? count_room(r) : 0;
+    /* Places are taken in a circle, so this begins with the order that has waited longest. */
     for (uint32_t i = 0; r->wanted > 0 && i < RECALLS_MAX; i++) {
-        struct recall *x = &r->places[i];
+        struct recall *x = &r->places[(r->next + i) % RECALLS_MAX];
         if (x->state != RECALL_WANTED) {
             continue;
         }
-        r->wanted--;
-        if (g->ended || g->role != REPLICA_LEADER ||
-            (!x->of_user && engine_get_order(g->engine, x->order, &view))) {
+        if (!is_still_wanted(x)) {
+            r->wanted--;
             x->state = RECALL_FREE;
-            continue;
+        } else if (x->of_user || room > 0) {
+            r->wanted--;
+            room -= x->of_user ? 0 : 1;
+            start_read(r, x);
         }
-        x->state = RECALL_READING;
-        x->read_index = engine_index(g->engine);
-        if (!x->of_user &&
-            engine_has_every_order(g->engine)) { /* what is not in memory is nowhere */
-            const struct archive_answer none = {.outcome = ARCHIVE_ABSENT};
-            propose(x, &none);
-            continue;
-        }
-        if (g->archive == NULL) { /* one has left since it was wanted */
-            fail_away(x);
-            continue;
-        }
-        r->reading++;
-        if (x->of_user) {
-            user_totals_restart(&x->totals);
-            user_totals_read(&x->totals, g, read_cb, x);
-            continue;
-        }
-        x->detail = detail_needed(g->engine);
-        archive_get_order(g->archive, x->order,
-                          engine_events_acked(g->engine, order_id_shard(x->order)), x->detail,
-                          read_cb, x);
     }
 }
 

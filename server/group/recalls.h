@@ -35,7 +35,7 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
 /* The command would be answered RESULT_ARCHIVED, because its order is still being read or must wait for another read: BUSY, and
  * nothing goes into the log. Unless the command is a user's, this also begins the recall of an archived order. */
 bool recalls_hold(struct recalls *r, const struct command *c);
-/* Asks for the orders that are wanted. */
+/* Asks for the orders that are wanted, as far as memory has room for them. */
 void recalls_turn(struct recalls *r);
 /* A work is answered; false: it is not one of these. */
 bool recalls_answered(struct recalls *r, struct submit_work *work);

@@ -78,6 +78,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(wanted_user, engine_wanted_user(e).user.len) \
     VALUE(wanted_owner, engine_wanted_owner(e, a->number).len) \
     VALUE(can_evict_orders, engine_can_evict_orders(e)) \
+    VALUE(recall_room, engine_recall_room(e)) \
     VALUE(cluster_id, engine_cluster_id(e) != NULL) \
     VALUE(index_memory, engine_index_memory(e).size) \
     VALUE(can_set_database, engine_can_set_database(e, true)) \

@@ -21,6 +21,7 @@
 
 static uint64_t applied, in_memory;
 static bool has_every_order, can_evict, is_archived;
+static uint32_t room;
 static const char *asker;
 static uint64_t format;
 
@@ -126,6 +127,12 @@ bool engine_can_evict_orders(const struct engine *e)
     return can_evict;
 }
 
+uint32_t engine_recall_room(const struct engine *e)
+{
+    (void)e;
+    return room;
+}
+
 void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,
                          void *ctx)
 {
@@ -178,6 +185,7 @@ static int set_up(void **state)
     format = 4;
     in_memory = asked.count = proposed.count = 0;
     has_every_order = can_evict = is_archived = false;
+    room = UINT32_MAX;
     asker = "";
     *state = f;
     return 0;
@@ -482,6 +490,45 @@ static void test_room_is_being_made(void **state)
     }
 }
 
+static bool hold_shipment(struct fixture *f, uint64_t order)
+{
+    struct command ship = {.kind = COMMAND_ORDER_SHIP, .order_ship = {.order = order}};
+    return recalls_hold(f->recalls, &ship);
+}
+
+static void test_orders_wait_in_turn_for_room(void **state)
+{
+    struct fixture *f = *state;
+    is_archived = true;
+    for (room = 0; room <= 3; room++) {
+        for (uint64_t i = 0; i < 5; i++) { /* The retries come in another sequence each time. */
+            assert_true(hold_shipment(f, ORDER + (i + room) % 5));
+        }
+        recalls_turn(f->recalls);
+        assert_int_equal(asked.count, room);
+        assert_true(room == 0 || asked.order == ORDER + room - 1);
+    }
+    room = 3;
+    answer(ARCHIVE_FOUND);
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, 3); /* The proposed order will need its room. */
+}
+
+static void test_abandoned_order_takes_no_room(void **state)
+{
+    struct fixture *f = *state;
+    is_archived = true;
+    room = 0;
+    assert_true(hold_shipment(f, ORDER));
+    assert_true(hold_shipment(f, ORDER + 1));
+    f->loop.time += 3000;
+    assert_true(hold_shipment(f, ORDER + 1));
+    room = 2;
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, 1);
+    assert_int_equal(asked.order, ORDER + 1);
+}
+
 static void test_only_the_owner_recalls(void **state)
 {
     struct fixture *f = *state;
@@ -551,6 +598,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_database_away, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_no_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_room_is_being_made, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_orders_wait_in_turn_for_room, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_abandoned_order_takes_no_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_the_owner_recalls, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_totals_of_a_user, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_read_too_early, set_up, tear_down),
