@@ -12,11 +12,12 @@ from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from skips import require_postgres
-from time_jump import TimeJump
+from time_jump import DAY_MS, TimeJump
 
 BUILD = harness.build()
 ORDERS_MAX = 48
 ORDERS_PER_SALE = 30
+NEW_SALE_DAYS = 10
 LINES = {"lines": [{"sku": "A", "quantity": 1}]}
 
 
@@ -28,7 +29,7 @@ class Shop:
         self.time = TimeJump(BUILD, cluster)
         self.owners = {}
         self.stage.put_sku("A", 1000)
-        self.stage.put_sale("new", ["A"])
+        self.stage.put_sale("new", ["A"], closes_at=at(NEW_SALE_DAYS * 86400))
         for day in (0, 2):
             self.stage.put_sale(f"old{day}", ["A"], closes_at=at(day * 86400 + 3600))
             for user in (f"user{day}-{number}" for number in range(ORDERS_PER_SALE)):
@@ -94,6 +95,29 @@ def test_recalled_orders_make_room(shop):
     assert shop.for_each_order(refund) == refunds
     wait_persisted(shop.cluster)
     shop.cluster.ctl("audit", "--postgres-url", shop.url)
+
+
+def test_waiting_for_room_fills_no_log(shop):
+    """Twelve orders share three free places. Each needs its command, its recall, and its command again."""
+    def cancel(order):
+        def answer():
+            code = shop.stage.call("POST", f"/v1/orders/{order}/cancel", None, who=f"user:{shop.owners[order]}",
+                                   key=f"again-{order}").code
+            return code != "QUEUE_FULL" and code
+        return shop.cluster.wait("the order has had its turn", answer)
+
+    shop.cluster.ctl("cluster", "format", "raise", "--to", 9, "--confirm", 9)
+    shop.time.forward(NEW_SALE_DAYS * DAY_MS)
+    shop.cluster.wait("the unpaid orders have expired", lambda: shop.cluster.ctl_json("sku", "get", "A")["reserved"] == 0)
+    shop.time.forget_orders()
+    shop.stage.put_sale("later", ["A"])
+    for number in range(ORDERS_MAX - 3):
+        assert shop.stage.place("later", f"live{number}", f"live{number}").status == 201, number
+    commands = 'holdfast_proposals_total{result="ok"}'
+    before = metric(shop.cluster.node(1), commands)
+    with concurrent.futures.ThreadPoolExecutor(12) as pool:
+        assert set(pool.map(cancel, list(shop.owners)[:12])) == {"ORDER_NOT_CANCELLABLE"}
+    assert metric(shop.cluster.node(1), commands) - before < 12 * 10
 
 
 if __name__ == "__main__":
