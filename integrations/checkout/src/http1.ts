@@ -1,6 +1,6 @@
 /**
  * Restricts fetch to HTTP/1.1, where a timeout closes the connection. By default, fetch prefers HTTP/2 and keeps a connection
- * that has fallen silent, so all later requests would time out too. The client library has a copy, which it does not export.
+ * that has fallen silent, so all later requests would time out too. The client library does not export its version.
  */
 
 type Dispatcher = NonNullable<RequestInit["dispatcher"]>

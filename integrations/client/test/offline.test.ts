@@ -74,6 +74,20 @@ test("a proxy that the program has set for fetch applies", async t => {
     await new Holdfast({ url: gateway.url, timeoutMs: 5000 }).call("removeDenial", { path: { user: "ada" } })
 })
 
+test("the program can replace fetch with that of undici 7 or earlier", async t => {
+    type Dispatcher = NonNullable<RequestInit["dispatcher"]>
+    const gateway = await serve((_, response) => response.writeHead(204).end())
+    t.after(gateway.close)
+    // Those versions pass a handler with these methods, which the dispatcher of Node.js 26 refuses.
+    t.mock.method(globalThis, "fetch", (url: string, { method, dispatcher }: RequestInit) => new Promise((resolve, onError) => {
+        const onHeaders = (status: number) => resolve(new Response(null, { status }))
+        const handler = { onConnect() {}, onHeaders, onData() {}, onComplete() {}, onError }
+        const target = dispatcher ?? Reflect.get(globalThis, Symbol.for("undici.globalDispatcher.1")) as Dispatcher
+        target.dispatch({ origin: gateway.url, path: new URL(url).pathname, method: method! }, handler as object)
+    }))
+    await new Holdfast({ url: gateway.url, timeoutMs: 5000 }).call("removeDenial", { path: { user: "ada" } })
+})
+
 test("a call that cannot be right is not sent", async t => {
     let requests = 0
     const { url, close } = await serve((_, response) => response.writeHead(204).end(() => requests++))
