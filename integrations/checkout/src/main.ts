@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** The command line. */
+import { getCACertificates, setDefaultCACertificates } from "node:tls"
 import { parseArgs } from "node:util"
 import { normalizeAddress } from "./address.js"
 import { check } from "./check.js"
@@ -101,6 +102,8 @@ async function main(): Promise<void> {
     if (command?.operands !== operands.length) throw new ConfigError(USAGE)
     const config = readConfig(values.config ?? DEFAULT_CONFIG)
     if (config.time_zone) process.env.TZ = config.time_zone
+    // The official build of Node.js would otherwise ignore a certificate authority that was added to the host.
+    setDefaultCACertificates([...getCACertificates("default"), ...getCACertificates("system")])
     await command.run(new Service(config, { needsSessions: command.needsSessions }), operands[0] ?? "", values.yes ?? false)
 }
 

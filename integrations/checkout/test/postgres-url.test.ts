@@ -266,6 +266,10 @@ test("the service sells with a server that requires TLS from a private authority
     shop.configure({ postgres_url: at("sslmode=require") })
     await assert.rejects(service.start(), /status 1:\n.*postgres_url: .*Unlike libpq/)
 
+    // SSL_CERT_FILE replaces the host's store. A command that is run by hand has none of the unit's variables.
+    service.environment = { HOME: `${dir}/empty`, SSL_CERT_FILE: CA }
+    assert.match((await service.run("check")).stdout, /^ok +postgres_url: .* is encrypted and verified/m)
+
     // A server with a public certificate stays verified, although ~/.postgresql has the authority of another.
     service.environment = { HOME: `${dir}/other`, NODE_EXTRA_CA_CERTS: CA }
     const checked = await service.run("check")
