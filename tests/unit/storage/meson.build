@@ -3,7 +3,7 @@ test('storage-checkpoint', executable('test_checkpoint', 'test_checkpoint.c', de
   suite: ['unit', 'threads'], timeout: 240)
 test('storage-checkpoint-sync',
   executable('test_checkpoint_sync', 'test_checkpoint_sync.c', dependencies: [storage_dep, cmocka, liblmdb]), suite: 'unit')
-foreach name : ['persist_escape', 'persist_pace', 'persist_queue', 'persist_rows', 'segment', 'several_servers']
+foreach name : ['persist_escape', 'persist_pace', 'persist_payload', 'persist_queue', 'persist_rows', 'segment', 'several_servers']
   test('storage-' + name,
     executable('test_' + name, 'test_' + name + '.c', dependencies: [storage_dep, libjansson, cmocka]), suite: 'unit')
 endforeach
