@@ -53,6 +53,13 @@ static struct payment_state state_of_refused(const struct command *c, const stru
             "To accept it, repeat this request with `accept_late`. Otherwise refund it at your "
             "payment platform, and then call POST /v1/payments/{payment}/returned."};
     }
+    if (r->result == RESULT_AMOUNT_MISMATCH) {
+        return (struct payment_state){
+            "to_return",
+            "If only this request was wrong, correct it and send it with the same payment_id. "
+            "Otherwise refund the payment at your payment platform, and then call "
+            "POST /v1/payments/{payment}/returned."};
+    }
     return (struct payment_state){
         "to_return", "The payment is on the list of payments to refund. Refund it at your payment "
                      "platform, and then call POST /v1/payments/{payment}/returned."};

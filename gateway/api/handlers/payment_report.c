@@ -97,7 +97,8 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
     } else {
         char paid[MONEY_TEXT_SIZE], owed[MONEY_TEXT_SIZE];
         snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "The payment is %s, but the order costs %s. Refund the payment.",
+                 "The payment is %s, but the order costs %s. Refund the payment. If only the "
+                 "report was wrong, correct it and send it with the same payment_id instead.",
                  money_format(c->payment.amount, c->payment.currency, paid),
                  money_format(r->amount, r->currency, owed));
         if (strcmp(c->payment.currency, r->currency) == 0) {

@@ -252,7 +252,8 @@ def check_older_format(shop, name):
                 "detail": "Only events of the types payment.succeeded and payment.refunded are recorded."}
     for payment, added in (("a", DELIVERY), ("b", "none")):
         expect(shop.report("succeeded", name + payment, order_id=order, amount=1490, extras=added), outcome="rejected",
-               detail="The payment is 14.90 EUR, but the order costs 10.00 EUR. Refund the payment.")
+               detail="The payment is 14.90 EUR, but the order costs 10.00 EUR. Refund the payment. "
+                      "If only the report was wrong, correct it and send it with the same payment_id instead.")
     shop.call(501, "POST", "/v1/orders", post("ann", extras=DELIVERY))
     shop.call(501, "PATCH", f"/v1/orders/{order}", {"extras": DELIVERY})
     shop.call(501, "POST", f"/v1/orders/{order}/exchange", {"user_id": "bob"})

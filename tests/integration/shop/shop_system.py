@@ -170,7 +170,9 @@ def test_payments(shop):
         refused = shop.call(400, "POST", f"/v1/orders/{first}/pay",
                             {"payment_id": "p", "amount": 250, "currency": "EUR", **wrong})
         assert refused["field"].startswith("/" + next(iter(wrong))), refused
-    expect(shop.pay(422, first, "p1", 300), code="AMOUNT_MISMATCH", amount=250, payment_state="to_return")
+    mistyped = shop.pay(422, first, "p1", 300)
+    expect(mistyped, code="AMOUNT_MISMATCH", amount=250, payment_state="to_return")
+    assert "correct it and send it with the same payment_id" in mistyped["detail"], mistyped
     assert shop.to_return() == {"p1"}
     for _ in range(2):
         expect(shop.pay(200, first, "p1", 300, extras=[{"label": "Tax", "amount": 50}]), status="paid", amount=300)
