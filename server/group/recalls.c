@@ -4,7 +4,9 @@
  *                          ▲                │ away                      │ read too early: wanted
  *                          └── a second ────┴────────▶ failed ◀─────────┘ no room, does not fit
  *
- * While recalled orders are making room, an order stays wanted until it fits, or until its command no longer comes.
+ * An order that finds no room while recalled orders are leaving is wanted again. It is read when its turn has come and it fits,
+ * and is given up when its command no longer comes.
+ *
  * While all places are taken, an order waits: its command is BUSY and comes again. The totals of a user take the place of the
  * order that needs them.
  *
@@ -45,7 +47,9 @@ struct recall {
     uint64_t order;
     uint64_t read_index;        /* it was not in memory then, and is read after it */
     enum archive_detail detail; /* with which it is read */
-    uint64_t asked_ms;          /* when it was last wanted, or a command came for it */
+    uint64_t asked_ms;          /* when a command last came for it */
+    uint64_t ticket;            /* the lowest gets the next room in memory */
+    bool lacks_room;            /* it was read before, and has had to wait for room */
     uint64_t failed_ms;
     char asker[ID_SIZE_MAX + 1]; /* the user who must own it; empty: anybody may */
     struct reply refusal;        /* RECALL_FAILED: what commands get */
@@ -61,6 +65,7 @@ struct recalls {
     uint32_t wanted, reading; /* the places in these states */
     /* The search for a free place begins here, so that a failure is remembered for as long as possible. */
     uint32_t next;
+    uint64_t tickets;
     struct recall_figures figures;
     uint64_t orders[RECALLS_MAX]; /* the order of each place, close together for the search */
     struct recall places[RECALLS_MAX];
@@ -95,15 +100,21 @@ static void take_place(struct recalls *r, struct recall *x, uint64_t order, stru
     r->next = place + 1;
     r->orders[place] = x->order = order;
     x->owner = r;
-    x->of_user = false;
+    x->of_user = x->lacks_room = false;
+    x->ticket = ++r->tickets;
     (void)str_copy(x->asker, sizeof x->asker, asker);
 }
 
 static void want(struct recall *x)
 {
     x->state = RECALL_WANTED;
-    x->asked_ms = uv_now(x->owner->group->loop);
     x->owner->wanted++;
+}
+
+static void wait_for_room(struct recall *x)
+{
+    x->lacks_room = true;
+    want(x);
 }
 
 static void fail(struct recall *x, const struct reply *refusal)
@@ -182,6 +193,10 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
     }
     if (!is_taken(x)) {
         take_place(r, x, reply->order, asker);
+        if (asker.len == 0) {
+            /* recalls_hold has seen to the command's own order, so this is a second one. It must come before the first leaves. */
+            x->ticket = 0;
+        }
         x->of_user = reply->detail == ARCHIVED_USER;
         if (x->of_user) {
             user_totals_init(&x->totals, engine_wanted_user(g->engine));
@@ -303,6 +318,19 @@ static void propose(struct recall *x, const struct archive_answer *answer)
         submit_queue_add(g->queue, &x->work, 0, encoded, size) ? RECALL_PROPOSED : RECALL_FREE;
 }
 
+/* The order was read for the first time, and an earlier one is waiting for room. */
+static bool would_jump_queue(const struct recall *x)
+{
+    const struct recalls *r = x->owner;
+    for (uint32_t i = 0; !x->of_user && !x->lacks_room && r->wanted > 0 && i < RECALLS_MAX; i++) {
+        const struct recall *other = &r->places[i];
+        if (other->state == RECALL_WANTED && other->lacks_room && other->ticket < x->ticket) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void read_cb(void *ctx, struct archive_answer *answer)
 {
     struct recall *x = ctx;
@@ -326,6 +354,8 @@ static void read_cb(void *ctx, struct archive_answer *answer)
         x->state = RECALL_FREE;
     } else if (!x->of_user && x->detail != detail_needed(g->engine)) {
         want(x); /* the format was raised since it was read */
+    } else if (answer->outcome == ARCHIVE_FOUND && would_jump_queue(x)) {
+        wait_for_room(x);
     } else {
         propose(x, answer);
     }
@@ -335,6 +365,7 @@ static void read_cb(void *ctx, struct archive_answer *answer)
 static void start_read(struct recalls *r, struct recall *x)
 {
     const struct group *g = r->group;
+    r->wanted--;
     x->state = RECALL_READING;
     x->read_index = engine_index(g->engine);
     if (!x->of_user && engine_has_every_order(g->engine)) { /* what is not in memory is nowhere */
@@ -358,18 +389,6 @@ static void start_read(struct recalls *r, struct recall *x)
                       x);
 }
 
-/* How many more orders may be read now. One that finds no room would be read again with each retry of its command. */
-static uint32_t count_room(const struct recalls *r)
-{
-    uint32_t room = engine_recall_room(r->group->engine);
-    for (uint32_t i = 0; room > 0 && room != UINT32_MAX && i < RECALLS_MAX; i++) {
-        const struct recall *x = &r->places[i];
-        bool is_coming = x->state == RECALL_READING || x->state == RECALL_PROPOSED;
-        room -= is_coming && !x->of_user ? 1 : 0;
-    }
-    return room;
-}
-
 static bool is_still_wanted(const struct recall *x)
 {
     static struct order_view view;
@@ -380,23 +399,38 @@ static bool is_still_wanted(const struct recall *x)
     return x->of_user || !engine_get_order(g->engine, x->order, &view);
 }
 
+/* Returns the order that gets the next room in memory. NULL: none waits, or those on their way need all the room. */
+static struct recall *next_for_room(struct recalls *r)
+{
+    struct recall *first = NULL;
+    uint32_t coming = 0;
+    for (uint32_t i = 0; i < RECALLS_MAX; i++) {
+        struct recall *x = &r->places[i];
+        if (x->state == RECALL_WANTED && (first == NULL || x->ticket < first->ticket)) {
+            first = x;
+        } else if ((x->state == RECALL_READING || x->state == RECALL_PROPOSED) && !x->of_user) {
+            coming++;
+        }
+    }
+    return coming < engine_recall_room(r->group->engine) ? first : NULL;
+}
+
 void recalls_turn(struct recalls *r)
 {
-    uint32_t room = r->wanted > 0 ? count_room(r) : 0;
-    /* Places are taken in a circle, so this begins with the order that has waited longest. */
     for (uint32_t i = 0; r->wanted > 0 && i < RECALLS_MAX; i++) {
-        struct recall *x = &r->places[(r->next + i) % RECALLS_MAX];
+        struct recall *x = &r->places[i];
         if (x->state != RECALL_WANTED) {
             continue;
         }
         if (!is_still_wanted(x)) {
             r->wanted--;
             x->state = RECALL_FREE;
-        } else if (x->of_user || room > 0) {
-            r->wanted--;
-            room -= x->of_user ? 0 : 1;
+        } else if (!x->lacks_room) {
             start_read(r, x);
         }
+    }
+    for (struct recall *x; r->wanted > 0 && (x = next_for_room(r)) != NULL;) {
+        start_read(r, x);
     }
 }
 
@@ -413,7 +447,11 @@ bool recalls_answered(struct recalls *r, struct submit_work *work)
     }
     CHECK(reply_decode(&reply, x->outcome.reply, sizeof x->outcome.reply) == 0);
     if (reply.result == RESULT_CAPACITY && engine_can_evict_orders(r->group->engine)) {
-        return true; /* there will be room soon, and the command asks again */
+        /* There will be room soon. Totals of a user are read again when their command comes again. */
+        if (!x->of_user) {
+            wait_for_room(x);
+        }
+        return true;
     }
     if (reply.result == RESULT_OK) {
         r->figures.recalled_total += x->absent || x->of_user ? 0 : 1;

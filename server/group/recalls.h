@@ -11,8 +11,8 @@
  * As long as no order has left memory, nobody needs to ask: what is not there does not exist.
  *
  * Failure modes: PostgreSQL cannot be asked, or has what the state machine refuses: the command's
- * answer is RESULT_ARCHIVED. No room for the order: RESULT_CAPACITY. Too many at once, leadership
- * lost: BUSY, and the next command asks again. */
+ * answer is RESULT_ARCHIVED. No room for the order, and no recalled one can leave: RESULT_CAPACITY.
+ * Too many at once, leadership lost: BUSY, and the next command asks again. */
 #ifndef SERVER_GROUP_RECALLS_H
 #define SERVER_GROUP_RECALLS_H
 
@@ -35,7 +35,7 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
 /* The command would be answered RESULT_ARCHIVED, because its order is still being read or must wait for another read: BUSY, and
  * nothing goes into the log. Unless the command is a user's, this also begins the recall of an archived order. */
 bool recalls_hold(struct recalls *r, const struct command *c);
-/* Asks for the orders that are wanted, as far as memory has room for them. */
+/* Asks for the orders that are wanted. */
 void recalls_turn(struct recalls *r);
 /* A work is answered; false: it is not one of these. */
 bool recalls_answered(struct recalls *r, struct submit_work *work);

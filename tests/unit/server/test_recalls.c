@@ -496,13 +496,37 @@ static bool hold_shipment(struct fixture *f, uint64_t order)
     return recalls_hold(f->recalls, &ship);
 }
 
+/* The wanted order is read although there is no room. Unless an earlier one is waiting, it is proposed and refused. */
+static void find_no_room(struct fixture *f, bool is_first)
+{
+    unsigned before = asked.count;
+    proposed.count = 0;
+    room = 0;
+    can_evict = true;
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, before + 1);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(proposed.count, is_first);
+    if (is_first) {
+        apply(f, RESULT_CAPACITY, LIMIT_ORDERS);
+    }
+}
+
 static void test_orders_wait_in_turn_for_room(void **state)
 {
     struct fixture *f = *state;
+    struct reply reply;
     is_archived = true;
+    for (uint64_t i = 1; i <= 3; i++) {
+        assert_true(hold_shipment(f, ORDER + i));
+        find_no_room(f, i == 1);
+    }
+    assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_BUSY); /* a command's second order */
+    find_no_room(f, true);
+    asked.count = 0;
     for (room = 0; room <= 3; room++) {
-        for (uint64_t i = 0; i < 5; i++) { /* The retries come in another sequence each time. */
-            assert_true(hold_shipment(f, ORDER + (i + room) % 5));
+        for (uint64_t i = 3; i >= 1; i--) {
+            assert_true(hold_shipment(f, ORDER + i));
         }
         recalls_turn(f->recalls);
         assert_int_equal(asked.count, room);
@@ -518,15 +542,28 @@ static void test_abandoned_order_takes_no_room(void **state)
 {
     struct fixture *f = *state;
     is_archived = true;
-    room = 0;
-    assert_true(hold_shipment(f, ORDER));
-    assert_true(hold_shipment(f, ORDER + 1));
+    for (uint64_t i = 0; i <= 1; i++) {
+        assert_true(hold_shipment(f, ORDER + i));
+        find_no_room(f, i == 0);
+    }
     f->loop.time += 3000;
     assert_true(hold_shipment(f, ORDER + 1));
     room = 2;
     recalls_turn(f->recalls);
-    assert_int_equal(asked.count, 1);
+    assert_int_equal(asked.count, 3);
     assert_int_equal(asked.order, ORDER + 1);
+}
+
+static void test_missing_order_needs_no_room(void **state)
+{
+    struct fixture *f = *state;
+    is_archived = true;
+    assert_true(hold_shipment(f, ORDER));
+    find_no_room(f, true);
+    assert_true(hold_shipment(f, ORDER + 1));
+    recalls_turn(f->recalls);
+    answer(ARCHIVE_ABSENT);
+    assert_int_equal(proposed.command.order_recall.order.id, ORDER + 1);
 }
 
 static void test_only_the_owner_recalls(void **state)
@@ -600,6 +637,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_room_is_being_made, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_orders_wait_in_turn_for_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_abandoned_order_takes_no_room, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_missing_order_needs_no_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_the_owner_recalls, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_totals_of_a_user, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_read_too_early, set_up, tear_down),
