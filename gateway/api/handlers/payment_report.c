@@ -64,6 +64,12 @@ static void explain_extras(const struct exchange *x, const struct command *c, co
     }
 }
 
+/* Data format 1 ignores a second report with the same ID. */
+static const char *id_for_correction(const struct command *c)
+{
+    return c->kind == COMMAND_PAYMENT_APPLY ? "a new payment_id" : "the same payment_id";
+}
+
 /* Why the order cannot take the money, and what to do. */
 static void explain_refusal(const struct exchange *x, const struct command *c,
                             const struct reply *r, char out[static PAYMENT_DETAIL_SIZE])
@@ -92,15 +98,15 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
                  : r->order_status == ORDER_PAID    ? "The order is already paid"
                                                     : "The order has been or will be refunded");
     } else if ((x->faults & (PAYMENT_AMOUNT_UNREADABLE | PAYMENT_CURRENCY_UNREADABLE)) != 0) {
-        snprintf(out, PAYMENT_DETAIL_SIZE,
-                 "Report the payment again with the same payment_id, or refund it.");
+        snprintf(out, PAYMENT_DETAIL_SIZE, "Report the payment again with %s, or refund it.",
+                 id_for_correction(c));
     } else {
         char paid[MONEY_TEXT_SIZE], owed[MONEY_TEXT_SIZE];
         snprintf(out, PAYMENT_DETAIL_SIZE,
                  "The payment is %s, but the order costs %s. Refund the payment. If only the "
-                 "report was wrong, correct it and send it with the same payment_id instead.",
+                 "report was wrong, correct it and send it with %s instead.",
                  money_format(c->payment.amount, c->payment.currency, paid),
-                 money_format(r->amount, r->currency, owed));
+                 money_format(r->amount, r->currency, owed), id_for_correction(c));
         if (strcmp(c->payment.currency, r->currency) == 0) {
             explain_extras(x, c, r, out + strlen(out), PAYMENT_DETAIL_SIZE - strlen(out));
         }
