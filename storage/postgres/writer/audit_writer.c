@@ -19,7 +19,7 @@
 #define BACKOFF_MAX_MS 15000
 #define JSON_OID       114
 
-/* The persister claims a new database within moments, and bulk changes wait only five seconds for their entries to be copied. */
+/* The persister claims a new database within moments, and bulk changes wait only briefly for their entries to be copied. */
 #define UNCLAIMED_RETRY_MS 250
 #define NO_TABLE_RETRY_MS  5000 /* each attempt is an error in the server's log */
 
