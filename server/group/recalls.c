@@ -4,8 +4,8 @@
  *                          ▲                │ away                      │ read too early: wanted
  *                          └── a second ────┴────────▶ failed ◀─────────┘ no room, does not fit
  *
- * An order that finds no room while recalled orders are leaving is wanted again. It is read when its turn has come and it fits,
- * and is given up when its command no longer comes.
+ * An order that finds no room while recalled orders are leaving is wanted again. It is read when its turn has come or after a
+ * second, and is given up when its command no longer comes.
  *
  * While all places are taken, an order waits: its command is BUSY and comes again. The totals of a user take the place of the
  * order that needs them.
@@ -28,7 +28,9 @@
 #include "server/group/user_totals.h"
 #include "storage/postgres/reader/archive.h"
 
-#define FAILED_MS    1000 /* commands that come again meanwhile are told at once */
+#define FAILED_MS 1000 /* commands that come again meanwhile are told at once */
+#define ROOM_WAIT_MS                                                                               \
+    1000 /* then it is tried anyway: it may need less room than the engine assumes */
 #define ABANDONED_MS 2000 /* twice the longest wait of a client after BUSY */
 
 #define OWNERS_MAX 1024 /* the oldest note gives way, and its order is read again */
@@ -50,6 +52,7 @@ struct recall {
     uint64_t asked_ms;          /* when a command last came for it */
     uint64_t ticket;            /* the lowest gets the next room in memory */
     bool lacks_room;            /* it was read before, and has had to wait for room */
+    uint64_t retry_ms;          /* it waits for room no longer than until then */
     uint64_t failed_ms;
     char asker[ID_SIZE_MAX + 1]; /* the user who must own it; empty: anybody may */
     struct reply refusal;        /* RECALL_FAILED: what commands get */
@@ -114,6 +117,7 @@ static void want(struct recall *x)
 static void wait_for_room(struct recall *x)
 {
     x->lacks_room = true;
+    x->retry_ms = uv_now(x->owner->group->loop) + ROOM_WAIT_MS;
     want(x);
 }
 
@@ -194,7 +198,7 @@ Holdfast__Status recalls_answer(struct recalls *r, const struct submit_work *wor
     if (!is_taken(x)) {
         take_place(r, x, reply->order, asker);
         if (asker.len == 0) {
-            /* recalls_hold has seen to the command's own order, so this is a second one. It must come before the first leaves. */
+            /* Usually a command's second order, because recalls_hold begins the first. It must come before that one leaves. */
             x->ticket = 0;
         }
         x->of_user = reply->detail == ARCHIVED_USER;
@@ -425,7 +429,7 @@ void recalls_turn(struct recalls *r)
         if (!is_still_wanted(x)) {
             r->wanted--;
             x->state = RECALL_FREE;
-        } else if (!x->lacks_room) {
+        } else if (!x->lacks_room || uv_now(r->group->loop) >= x->retry_ms) {
             start_read(r, x);
         }
     }
@@ -447,8 +451,8 @@ bool recalls_answered(struct recalls *r, struct submit_work *work)
     }
     CHECK(reply_decode(&reply, x->outcome.reply, sizeof x->outcome.reply) == 0);
     if (reply.result == RESULT_CAPACITY && engine_can_evict_orders(r->group->engine)) {
-        /* There will be room soon. Totals of a user are read again when their command comes again. */
-        if (!x->of_user) {
+        /* There will be room soon. What does not wait for it is read again when its command comes again. */
+        if (!x->of_user && engine_recall_room(r->group->engine) != UINT32_MAX) {
             wait_for_room(x);
         }
         return true;

@@ -487,6 +487,8 @@ static void test_room_is_being_made(void **state)
         assert_int_equal(asked.count, round);
         answer(ARCHIVE_FOUND);
         apply(f, RESULT_CAPACITY, LIMIT_ORDERS);
+        recalls_turn(f->recalls);
+        assert_int_equal(asked.count, round); /* Only the command's retry has it read again. */
     }
 }
 
@@ -552,6 +554,22 @@ static void test_abandoned_order_takes_no_room(void **state)
     recalls_turn(f->recalls);
     assert_int_equal(asked.count, 3);
     assert_int_equal(asked.order, ORDER + 1);
+}
+
+/* It may belong to a user who is in memory, while the others need a place for theirs. */
+static void test_waiting_order_is_tried_without_room(void **state)
+{
+    struct fixture *f = *state;
+    is_archived = true;
+    for (uint64_t i = 0; i <= 1; i++) {
+        assert_true(hold_shipment(f, ORDER + i));
+        find_no_room(f, i == 0);
+    }
+    f->loop.time += 1000;
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, 4);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(proposed.count, 1);
 }
 
 static void test_missing_order_needs_no_room(void **state)
@@ -637,6 +655,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_room_is_being_made, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_orders_wait_in_turn_for_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_abandoned_order_takes_no_room, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_waiting_order_is_tried_without_room, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_missing_order_needs_no_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_the_owner_recalls, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_totals_of_a_user, set_up, tear_down),
