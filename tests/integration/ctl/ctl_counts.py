@@ -234,7 +234,7 @@ class Counts(Case):
         self.open_sale("c", "c-1")
         self.sell("c", "c-1", ["u1", "u2"])
         e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="rename the column to stock")
-        e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="to add and name the delivery with")
+        e(REFUSED, "sku", "import", "-", stdin="sku,received\nc-1,5\n", says="the column add of a new export")
 
 
 class LastUnits(Case):

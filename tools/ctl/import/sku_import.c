@@ -211,8 +211,8 @@ static bool may_lower_totals(const struct import *m, const char *path)
         ctl_hint("if the file lists the current stock, rename the column to stock: the column "
                  "received includes sold units");
     }
-    ctl_hint("if the file lists a delivery, rename the column to add and name the delivery with "
-             "--idempotency-key: the column received is the total of all deliveries");
+    ctl_hint("if the file lists a delivery, enter it in the column add of a new export: the column "
+             "received is the total of all deliveries");
     ctl_hint("holdfastctl sku export for a new file, or the same command with --lower to remove "
              "the units");
     return false;
