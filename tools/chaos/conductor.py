@@ -187,15 +187,18 @@ class Conductor:
         actions = sorted([(e.at_s, 1, i, e) for i, e in enumerate(self.schedule)] +
                          [(e.at_s + e.for_s, 0, i, e) for i, e in enumerate(self.schedule) if e.for_s is not None],
                          key=lambda a: a[:3])
+        delay_s = 0.0
         for at_s, begins, _, event in actions:
-            if max(at_s, self.elapsed()) > self.plan.time_s:  # a slow fault may have taken the time of those after it
+            if max(at_s, self.elapsed() - delay_s) > self.plan.time_s:  # a slow fault may have taken the time of those after it
                 break
-            self.wait_until(at_s)
+            self.wait_until(at_s + delay_s)
             self.guarded("revive", self.revive)
             self.inject(event) if begins else self.heal(event)
+            if faults.KINDS[event.kind].delays:
+                delay_s = self.elapsed() - at_s
             if self.interrupted:
                 raise Interrupted
-        self.wait_until(self.plan.time_s)
+        self.wait_until(self.plan.time_s + delay_s)
 
     def end(self, watcher):
         """Heal, settle, collect, take down. Nothing of this may be skipped because something else failed."""

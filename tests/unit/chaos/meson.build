@@ -15,3 +15,4 @@ test('chaos-demo', system_python, args: [files('test_demo.py')], suite: ['unit',
 test('chaos-shipments', system_python, args: [files('test_shipments.py')], suite: ['unit', 'once'])
 test('chaos-restore', system_python, args: [files('test_restore.py')], suite: ['unit', 'once'])
 test('chaos-surroundings-checkers', system_python, args: [files('test_surroundings.py')], suite: ['unit', 'once'])
+test('chaos-schedule', system_python, args: [files('test_schedule.py')], suite: ['unit', 'once'])

@@ -59,6 +59,7 @@ class Fault:
     alone    true: hurts what is stored, so that no other node may be hurt meanwhile: the others are needed to mend it
     steps    true: it is over as soon as it is injected; heal only puts back what must be put back
     on_request  true: random schedules use it only if they name it, and the matrix does not
+    delays   true: it copies files, and the rest of the schedule waits for as long as that takes
     unattended  true: its victims must come back without an operator
     victims  names of what was hit, after inject: n1, g1, r1, pg, receiver
     data     what heal must know, JSON; it is in the stand's state while the fault is active
@@ -72,6 +73,7 @@ class Fault:
     alone = False
     steps = False
     on_request = False
+    delays = False
     unattended = False
 
     def __init__(self, stand, /, **given):

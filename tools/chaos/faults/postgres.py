@@ -167,6 +167,7 @@ class PgRollback(PostgresFault):
     doc = ("Copies the files of the server, which keeps running. Healing puts the copy back, so PostgreSQL forgets everything in "
            "between. If the nodes no longer have those events, healing also runs `holdfastctl persist accept-loss`.")
     on_request = True
+    delays = True
 
     @property
     def copy(self) -> str:

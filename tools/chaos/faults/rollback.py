@@ -15,6 +15,7 @@ class Rollback(Fault):
            "copies, so they forget everything in between. If this loses orders that PostgreSQL has, the cluster must go on hold.")
     targets = ("all", "leader", "follower", "any", "majority", "minority", "nID")
     on_request = True
+    delays = True
 
     def copy_of(self, node: Any) -> str:
         return f"{node.dir}.snapshot-{self.id}"
