@@ -149,26 +149,6 @@ class BusyMachines(unittest.TestCase):
         self.assertIs(self.liveness(29, both).ok, False)
 
 
-class FaultsInSuccession(unittest.TestCase):
-    """Nobody is served for 11 s after a heal, and another fault begins in that time."""
-
-    def liveness(self, kind, lasts_s):
-        run = corruptions.Run(*made(OPTIONS.seed), OPTIONS.seed)
-        corruptions.nobody_served_after_a_heal(run)
-        at = next(i for i, x in enumerate(run.lines) if x["ev"] == "fault" and x["phase"] == "end")
-        begun = run.lines[at]["t"] + 10**7
-        run.lines[at + 1:at + 1] = [{"ev": "fault", "kind": kind, "target": "n1+n2+n3", "phase": phase, "t": t}
-                                    for phase, t in (("start", begun), ("end", begun + int(lasts_s * 10**9)))]
-        return check.check_case(Case(history.parse(run.lines), run.final, run.run), ["liveness"]).results[0].ok
-
-    def test_the_next_fault_explains_its_own_time(self):
-        self.assertIs(self.liveness("kill", 9), True)
-        self.assertIs(self.liveness("kill", 0.1), False)
-
-    def test_a_fault_that_clients_cannot_notice_explains_nothing(self):
-        self.assertIs(self.liveness("relay-kill", 9), False)
-
-
 class SpoiltHistories(unittest.TestCase):
     def found(self, name, lines, final, run, seed):
         """True: found by the right checker; None: there was no place for it."""

@@ -2,7 +2,6 @@
 
 - Every call has returned, none is unknown in the end (they were asked again under their keys: Workload.settle).
 - After the end of each fault, if no other is there: the first acknowledgement of a write within `first_ack_s`.
-  Time during later faults that clients may notice does not count.
 - No time without an acknowledgement longer than `gap_s`, except while a fault is there that clients may notice, and
   first_ack_s after.
 - No client broke.
@@ -70,34 +69,23 @@ def check(case, result):
             result.wrong(note["text"])
     acks = ack_times(past)
     start, end = load_span(past)
-    broken = noticed_faults(past, 0)
     for band in heals(past):
         at = bisect.bisect_right(acks, band.end)
         waited = (acks[at] if at < len(acks) else past.end) - band.end
-        excess = uncovered(band.end, band.end + waited, broken) - first_ack
-        if excess > 0 and (band.end + first_ack <= end or at < len(acks)) and band.end < end:
-            too_long(past, band.end, waited, excess, result, f"no acknowledgement for {waited / 1e9:.1f} s "
+        if waited > first_ack and (band.end + first_ack <= end or at < len(acks)) and band.end < end:
+            too_long(past, band.end, waited, waited - first_ack, result, f"no acknowledgement for {waited / 1e9:.1f} s "
                      f"after {band.kind} of {band.target} was healed at {band.end / 1e9:.1f} s")
     _gaps(past, acks, start, end, first_ack, gap_max, result)
 
 
-def noticed_faults(past, after):
-    """The spans of the faults that clients may notice, each extended by `after`."""
-    return merge([(b.start, (b.end if b.end is not None else past.end) + after) for b in past.faults if b.kind not in UNNOTICED])
-
-
-def uncovered(a, b, spans):
-    """The time from a to b that is in none of the spans."""
-    return b - a - sum(max(0, min(b, y) - max(a, x)) for x, y in spans)
-
-
 def _gaps(past, acks, start, end, first_ack, gap_max, result):
-    explained = noticed_faults(past, first_ack)
+    explained = merge([(b.start, (b.end if b.end is not None else past.end) + first_ack) for b in past.faults
+                       if b.kind not in UNNOTICED])
     moments = [start, *(t for t in acks if start < t < end), end]
     for a, b in zip(moments, moments[1:]):
         if b - a <= gap_max:
             continue
-        rest = uncovered(a, b, explained)
+        rest = b - a - sum(max(0, min(b, y) - max(a, x)) for x, y in explained)
         if rest > gap_max:
             too_long(past, a, b - a, rest - gap_max, result, f"no acknowledgement for {(b - a) / 1e9:.1f} s from "
                      f"{a / 1e9:.1f} s on, of which faults explain {(b - a - rest) / 1e9:.1f} s")
