@@ -28,10 +28,11 @@
 #include "server/group/user_totals.h"
 #include "storage/postgres/reader/archive.h"
 
-#define FAILED_MS 1000 /* commands that come again meanwhile are told at once */
-#define ROOM_WAIT_MS                                                                               \
-    1000 /* then it is tried anyway: it may need less room than the engine assumes */
+#define FAILED_MS    1000 /* commands that come again meanwhile are told at once */
 #define ABANDONED_MS 2000 /* twice the longest wait of a client after BUSY */
+
+/* Then an order is tried anyway: it may need less room than the engine assumes. */
+#define ROOM_WAIT_MS 1000
 
 #define OWNERS_MAX 1024 /* the oldest note gives way, and its order is read again */
 #define OWNER_MS   5000 /* a note is valid for so long: an erasure changes the owner */
@@ -46,14 +47,14 @@ enum recall_state { RECALL_FREE, RECALL_WANTED, RECALL_READING, RECALL_PROPOSED,
 struct recall {
     struct recalls *owner;
     enum recall_state state;
-    uint64_t order;
-    uint64_t read_index;        /* it was not in memory then, and is read after it */
     enum archive_detail detail; /* with which it is read */
-    uint64_t asked_ms;          /* when a command last came for it */
-    uint64_t ticket;            /* the lowest gets the next room in memory */
-    bool lacks_room;            /* it was read before, and has had to wait for room */
-    uint64_t retry_ms;          /* it waits for room no longer than until then */
+    uint64_t order;
+    uint64_t read_index; /* it was not in memory then, and is read after it */
+    uint64_t asked_ms;   /* when a command last came for it */
+    uint64_t ticket;     /* the lowest gets the next room in memory */
+    uint64_t retry_ms;   /* it waits for room no longer than until then */
     uint64_t failed_ms;
+    bool lacks_room;             /* it was read before, and has had to wait for room */
     char asker[ID_SIZE_MAX + 1]; /* the user who must own it; empty: anybody may */
     struct reply refusal;        /* RECALL_FAILED: what commands get */
     bool absent;                 /* RECALL_PROPOSED: PostgreSQL does not have it */
@@ -429,12 +430,19 @@ void recalls_turn(struct recalls *r)
         if (!is_still_wanted(x)) {
             r->wanted--;
             x->state = RECALL_FREE;
-        } else if (!x->lacks_room || uv_now(r->group->loop) >= x->retry_ms) {
+        } else if (!x->lacks_room) {
             start_read(r, x);
         }
     }
     for (struct recall *x; r->wanted > 0 && (x = next_for_room(r)) != NULL;) {
         start_read(r, x);
+    }
+    /* These come last, so that they do not take the room of an order whose turn it is. */
+    for (uint32_t i = 0; r->wanted > 0 && i < RECALLS_MAX; i++) {
+        struct recall *x = &r->places[i];
+        if (x->state == RECALL_WANTED && uv_now(r->group->loop) >= x->retry_ms) {
+            start_read(r, x);
+        }
     }
 }
 
