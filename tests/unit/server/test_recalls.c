@@ -572,6 +572,24 @@ static void test_waiting_order_is_tried_without_room(void **state)
     assert_int_equal(proposed.count, 1);
 }
 
+static void test_timed_retry_leaves_the_room_to_the_first_order(void **state)
+{
+    struct fixture *f = *state;
+    struct reply reply;
+    is_archived = true;
+    assert_true(hold_shipment(f, ORDER + 1));
+    find_no_room(f, true);
+    f->loop.time += 500;
+    assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_BUSY); /* It goes to the front. */
+    find_no_room(f, true);
+    f->loop.time += 500;
+    room = 1;
+    asked.count = 0;
+    recalls_turn(f->recalls);
+    assert_int_equal(asked.count, 2);
+    assert_int_equal(asked.order, ORDER + 1);
+}
+
 static void test_missing_order_needs_no_room(void **state)
 {
     struct fixture *f = *state;
@@ -656,6 +674,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_orders_wait_in_turn_for_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_abandoned_order_takes_no_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_waiting_order_is_tried_without_room, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_timed_retry_leaves_the_room_to_the_first_order, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_missing_order_needs_no_room, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_only_the_owner_recalls, set_up, tear_down),
