@@ -150,26 +150,28 @@ class BusyMachines(unittest.TestCase):
 
 
 class FaultsInSuccession(unittest.TestCase):
-    """Nobody is served for 11 s after a heal, and other faults begin 10 ms after that heal."""
+    """Nobody is served for 11 s after a heal. Further faults begin in that time, and are healed after 10.9 s."""
 
-    def liveness(self, *faults, lasts_s=9, waited_s=0, gateways=0):
+    def liveness(self, *faults, begins_s=0.01, ends_s=10.9, gateways=0, **fields):
         run = corruptions.Run(*made(OPTIONS.seed), OPTIONS.seed)
         corruptions.nobody_served_after_a_heal(run)
         at = next(i for i, x in enumerate(run.lines) if x["ev"] == "fault" and x["phase"] == "end")
-        begun = run.lines[at]["t"] + 10**7
-        ended = begun + int(lasts_s * 10**9)
-        lines = [{"ev": "fault", "kind": kind, "target": target, "phase": phase, "t": t}
-                 for phase, t in (("start", begun), ("end", ended)) for kind, target in faults]
-        if waited_s:
-            lines.append({"ev": "note", "t": ended, "text": "waited", "waited_ms": int(waited_s * 1000)})
-        run.lines[at + 1:at + 1] = lines
+        healed = run.lines[at]["t"]
+        run.lines[at + 1:at + 1] = [
+            {"ev": "fault", "kind": kind, "target": target, "phase": phase, "t": healed + int(seconds * 10**9), **fields}
+            for phase, seconds in (("start", begins_s), ("end", ends_s)) for kind, target in faults]
         described = {**run.run, "nodes": 3, "plan": {"gateways": gateways}}
         return check.check_case(Case(history.parse(run.lines), run.final, described), ["liveness"]).results[0].ok
 
-    def test_a_stopped_majority_explains_its_own_time(self):
+    def test_a_stopped_majority_explains_it(self):
         self.assertIs(self.liveness(("torn-write", "n1+n2+n3")), True)
         self.assertIs(self.liveness(("kill", "n1"), ("pause", "n2")), True)
-        self.assertIs(self.liveness(("kill", "n1+n2"), lasts_s=0.1), False)
+
+    def test_it_does_not_if_the_time_was_already_over(self):
+        self.assertIs(self.liveness(("kill", "n1+n2"), begins_s=10.5), False)
+
+    def test_its_own_heal_is_checked(self):
+        self.assertIs(self.liveness(("kill", "n1+n2"), ends_s=0.1), False)
 
     def test_a_stopped_minority_explains_nothing(self):
         self.assertIs(self.liveness(("kill", "n1")), False)
@@ -182,9 +184,7 @@ class FaultsInSuccession(unittest.TestCase):
     def test_a_fault_that_stops_no_node_explains_nothing(self):
         for fault in (("delay", "n1+n2+n3"), ("partition", "n1+n2"), ("pg-kill", "pg"), ("relay-kill", "r1")):
             self.assertIs(self.liveness(fault), False, fault)
-
-    def test_a_wait_for_the_cpu_during_the_outage_does_not_count_again(self):
-        self.assertIs(self.liveness(("kill", "n1+n2"), lasts_s=0.7, waited_s=0.7), False)
+        self.assertIs(self.liveness(("write-error", "n1+n2+n3"), where="checkpoint"), False)
 
 
 class SpoiltHistories(unittest.TestCase):

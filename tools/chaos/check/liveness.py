@@ -1,8 +1,8 @@
 """Everybody is answered, and soon after what was broken is healed.
 
 - Every call has returned, none is unknown in the end (they were asked again under their keys: Workload.settle).
-- After the end of each fault, if no other is there: the first acknowledgement of a write within `first_ack_s`.
-  Time in which later faults have stopped a majority of the nodes, or all gateways, does not count.
+- After the end of each fault, if no other is there: the first acknowledgement of a write within `first_ack_s`,
+  unless further faults stop a majority of the nodes, or all gateways, before that time is over.
 - No time without an acknowledgement longer than `gap_s`, except while a fault is there that clients may notice, and
   first_ack_s after.
 - No client broke.
@@ -51,19 +51,19 @@ def heals(past):
     return out
 
 
-def outages(past, run):
-    """The spans in which faults have stopped a majority of the nodes, or all gateways."""
+def outage_starts(past, run):
+    """The times at which a fault begins that leaves no majority of the nodes, or no gateway."""
     gateways = run.get("plan", {}).get("gateways", 0)
-    stops = [(b.start, b.end if b.end is not None else past.end, b.target.split("+")) for b in past.faults if b.kind in STOPPING]
-    moments = sorted({t for start, end, _ in stops for t in (start, end)})
-    spans = []
-    for a, b in zip(moments, moments[1:]):
-        stopped = {name for start, end, names in stops if start <= a < end for name in names}
+    stops = [b for b in past.faults if b.kind in STOPPING and b.fields.get("where") != "checkpoint"]
+    starts = []
+    for band in stops:
+        stopped = {name for other in stops if other.start <= band.start and (other.end is None or other.end > band.start)
+                   for name in other.target.split("+")}
         nodes_stopped = sum(name.startswith("n") for name in stopped)
         gateways_stopped = sum(name.startswith("g") for name in stopped)
         if 2 * nodes_stopped >= run.get("nodes", 3) or 0 < gateways <= gateways_stopped:
-            spans.append((a, b))
-    return spans
+            starts.append(band.start)
+    return starts
 
 
 def check(case, result):
@@ -87,13 +87,14 @@ def check(case, result):
             result.wrong(note["text"])
     acks = ack_times(past)
     start, end = load_span(past)
-    excused = outages(past, case.run)
+    outages = outage_starts(past, case.run)
     for band in heals(past):
+        if any(band.end <= t <= band.end + first_ack for t in outages):
+            continue  # The cluster did not have its time to recover. The next heal is checked instead.
         at = bisect.bisect_right(acks, band.end)
-        served = acks[at] if at < len(acks) else past.end
-        excess = uncovered(band.end, served, excused) - first_ack
-        if excess > 0 and (band.end + first_ack <= end or at < len(acks)) and band.end < end:
-            too_long(past, band.end, served, excused, excess, result, f"no acknowledgement for {(served - band.end) / 1e9:.1f} s "
+        waited = (acks[at] if at < len(acks) else past.end) - band.end
+        if waited > first_ack and (band.end + first_ack <= end or at < len(acks)) and band.end < end:
+            too_long(past, band.end, waited, waited - first_ack, result, f"no acknowledgement for {waited / 1e9:.1f} s "
                      f"after {band.kind} of {band.target} was healed at {band.end / 1e9:.1f} s")
     _gaps(past, acks, start, end, first_ack, gap_max, result)
 
@@ -105,21 +106,16 @@ def _gaps(past, acks, start, end, first_ack, gap_max, result):
     for a, b in zip(moments, moments[1:]):
         if b - a <= gap_max:
             continue
-        rest = uncovered(a, b, explained)
+        rest = b - a - sum(max(0, min(b, y) - max(a, x)) for x, y in explained)
         if rest > gap_max:
-            too_long(past, a, b, explained, rest - gap_max, result, f"no acknowledgement for {(b - a) / 1e9:.1f} s from "
+            too_long(past, a, b - a, rest - gap_max, result, f"no acknowledgement for {(b - a) / 1e9:.1f} s from "
                      f"{a / 1e9:.1f} s on, of which faults explain {(b - a - rest) / 1e9:.1f} s")
 
 
-def uncovered(a, b, spans):
-    """The time from a to b that is in none of the spans, which do not overlap."""
-    return b - a - sum(max(0, min(b, y) - max(a, x)) for x, y in spans)
-
-
-def too_long(past, start, end, excused, excess, result, text):
+def too_long(past, start, lasted, excess, result, text):
     """A violation, unless the machine kept the cluster waiting for as much as it was too long: then nobody knows."""
-    kept = sum(uncovered(max(start, n["t"] - n["waited_ms"] * 1_000_000), n["t"], excused) for n in past.notes
-               if "waited_ms" in n and start < n["t"] <= end)
+    kept = sum(min(n["waited_ms"] * 1_000_000, n["t"] - start) for n in past.notes
+               if "waited_ms" in n and start < n["t"] <= start + lasted)
     if kept < excess:
         result.wrong(text)
     else:
