@@ -30,12 +30,18 @@ def take_next_dump(reader, backup):
 
 
 def read_state(reader):
-    """The shop's orders and stock in the cluster, and its orders in PostgreSQL, which the audit waits for."""
+    """The shop's orders and stock in the cluster, and its orders in PostgreSQL, which the audit waits for.
+
+    It leaves out `stock_version` and `moved_at`, because every SKU counts as moved when a hold ends."""
     return reader.output(f"""
         holdfastctl audit > /dev/null
         holdfastctl order list --sale {SALE} --all -o json
-        holdfastctl sku list -o plain | grep -F {SKU}""") + query(
+        holdfastctl sku list -o plain | grep -F {SKU} | cut --complement -f 12,13""") + query(
         reader, f"SELECT id, status FROM holdfast.orders WHERE sale_id = '{SALE}' ORDER BY id")
+
+
+def read_stock_version(reader):
+    return ctl(reader, f"sku get {SKU}")["stock_version"]
 
 
 def wait_for_backup(reader, backup):
@@ -127,7 +133,7 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     in_dump = shop.sell(old, "early")
     take_next_dump(old, backup)
     in_log = shop.sell(old, "late")
-    before = read_state(old)
+    before, stock_version = read_state(old), read_stock_version(old)
     expect(all(order in before for order in shop.orders.values()), f"orders are missing:\n{before}")
     old.output(f"""holdfastctl sku put {crowd.SKU}
         holdfastctl sale put {crowd.SALE} --currency EUR --opens now --closes +24h --offer {crowd.SKU}={crowd.PRICE} \\
@@ -140,6 +146,7 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     buyers.check()
     after = read_state(new)
     expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
+    expect(read_stock_version(new) > stock_version, "a count from before the loss would still be accepted")
     shop.wait_until_ready(new.nodes)
     for user, order in (in_dump | in_log).items():
         expect(shop.order(new.nodes[-1], user) == order, f"a retry by {user} placed a second order")
@@ -157,7 +164,7 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
 
 def lose_local_postgres(reader, shop):
     """Follows "Restore only PostgreSQL" after the loss of the server that setup had installed."""
-    before = read_state(reader)
+    before = read_state(reader), read_stock_version(reader)
     reader.output(r"""
         version=$(pg_lsclusters --no-header | cut -d ' ' -f 1)
         pg_dropcluster --stop $version main
@@ -170,5 +177,5 @@ def lose_local_postgres(reader, shop):
     reader.output(re.search(r"`(holdfastctl backup restore \S+ unused.snapshot)`", PAGE.read_text(encoding="utf-8"))[1])
     reader.output("rm unused.snapshot; systemctl start holdfastd holdfast-relay holdfast-backup")
     shop.wait_until_ready(reader.nodes)
-    after = read_state(reader)
+    after = read_state(reader), read_stock_version(reader)
     expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
