@@ -10,6 +10,7 @@
 
 #include "base/check.h"
 #include "engine/views.h"
+#include "tests/fairness/internal.h"
 #include "tests/fairness/search/script.h"
 
 #define HOLD_MS      100
@@ -604,6 +605,35 @@ static void test_written_off_unit_is_left_over_once_restocked(void **state)
     }
 }
 
+/* The count has put the disputed unit on sale again, so the order takes another one. */
+static void test_won_dispute_may_take_a_kept_unit(void **state)
+{
+    (void)state;
+    const struct str a = STR_LITERAL("A");
+    struct command_sale d = usual_sale("s");
+    char payment[16];
+    begin_in_format(9, 16);
+    d.line_hold_ms = HOLD_MS;
+    put(&d);
+    deliver("A", 3);
+    uint64_t disputed = buy("u:bob", units(1, "A"), nothing);
+    snprintf(payment, sizeof payment, "key-%u", script.count - 1);
+    assert_int_equal(report_chargeback(disputed, payment, 1000), ORDER_REFUNDED);
+    succeed(STAFF, (struct command){.kind = COMMAND_STOCK_COUNT,
+                                    .stock_count = {.sku = a,
+                                                    .counted = 3,
+                                                    .unshipped = -1,
+                                                    .is_on_hand = true}});
+    uint64_t cancelled = reserve("u:cy", units(1, "A"));
+    reserve("u:di", units(2, "A"));
+    enter("u:ann", "s", units(2, "A"));
+    succeed(STAFF, (struct command){.kind = COMMAND_ORDER_CANCEL, .order_cancel.order = cancelled});
+    assert_int_equal(pool_free(trial.engine, a), 1);
+    assert_int_equal(report_chargeback(disputed, payment, 0), ORDER_PAID);
+    assert_int_equal(pool_free(trial.engine, a), 0);
+    expect(ORDER_HOLD, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -624,6 +654,7 @@ int main(void)
         cmocka_unit_test(test_next_sale_keeps_its_stock),
         cmocka_unit_test(test_dispute_leaves_the_leftover_unchanged),
         cmocka_unit_test(test_written_off_unit_is_left_over_once_restocked),
+        cmocka_unit_test(test_won_dispute_may_take_a_kept_unit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -212,7 +212,9 @@ static void note_success(struct fairness *f, const struct reply *reply)
     } else if (c->kind == COMMAND_SALE_PUT) {
         leftovers_note_put(f, c->sale_put.id);
     }
-    if (c->kind == COMMAND_FORMAT_RAISE || c->kind == COMMAND_SALE_DRAW ||
+    /* After a count, money that comes back takes its order's units from the free ones. */
+    bool regains_money = c->kind == COMMAND_PAYMENT_REFUNDED && reply->amount < 0;
+    if (c->kind == COMMAND_FORMAT_RAISE || c->kind == COMMAND_SALE_DRAW || regains_money ||
         (is_payment(c) && c->payment.paid_ms != 0)) {
         holds_forget(f);
     }
