@@ -15,6 +15,7 @@ PAGE = ROOT / "docs/operations/backup-and-restore.md"
 NEW_NODES, NEW_DATABASE = ("10.0.0.11", "10.0.0.12", "10.0.0.13"), "10.0.0.19"
 BACKUP = "/var/lib/holdfast-backup"
 UNITS = 60  # for the rush
+LAST_MOVE = ("stock_version", "moved_at")
 # The conditions of the page's steps.
 HAS_ADDRESSES, HAS_GROWN = "If the configuration has IP addresses", "If you had [grown"
 HAS_DATABASE_HOST, HAS_SEVERAL_HOSTS = "If PostgreSQL had a host of its own", "**3.** If there are several hosts"
@@ -32,16 +33,18 @@ def take_next_dump(reader, backup):
 def read_state(reader):
     """The shop's orders and stock in the cluster, and its orders in PostgreSQL, which the audit waits for.
 
-    It leaves out `stock_version` and `moved_at`, because every SKU counts as moved when a hold ends."""
-    return reader.output(f"""
+    It leaves out the last move, because every SKU counts as moved when a hold ends."""
+    orders = reader.output(f"""
         holdfastctl audit > /dev/null
-        holdfastctl order list --sale {SALE} --all -o json
-        holdfastctl sku list -o plain | grep -F {SKU} | cut --complement -f 12,13""") + query(
-        reader, f"SELECT id, status FROM holdfast.orders WHERE sale_id = '{SALE}' ORDER BY id")
+        holdfastctl order list --sale {SALE} --all -o json""")
+    stock = {field: value for field, value in ctl(reader, f"sku get {SKU}").items() if field not in LAST_MOVE}
+    rows = query(reader, f"SELECT id, status FROM holdfast.orders WHERE sale_id = '{SALE}' ORDER BY id")
+    return f"{orders}\n{stock}\n{rows}"
 
 
-def read_stock_version(reader):
-    return ctl(reader, f"sku get {SKU}")["stock_version"]
+def read_last_move(reader):
+    sku = ctl(reader, f"sku get {SKU}")
+    return {field: sku[field] for field in LAST_MOVE}
 
 
 def wait_for_backup(reader, backup):
@@ -133,7 +136,7 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     in_dump = shop.sell(old, "early")
     take_next_dump(old, backup)
     in_log = shop.sell(old, "late")
-    before, stock_version = read_state(old), read_stock_version(old)
+    before, last_move = read_state(old), read_last_move(old)
     expect(all(order in before for order in shop.orders.values()), f"orders are missing:\n{before}")
     old.output(f"""holdfastctl sku put {crowd.SKU}
         holdfastctl sale put {crowd.SALE} --currency EUR --opens now --closes +24h --offer {crowd.SKU}={crowd.PRICE} \\
@@ -146,7 +149,8 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
     buyers.check()
     after = read_state(new)
     expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
-    expect(read_stock_version(new) > stock_version, "a count from before the loss would still be accepted")
+    expect(read_last_move(new)["stock_version"] > last_move["stock_version"],
+           "a count from before the loss would still be accepted")
     shop.wait_until_ready(new.nodes)
     for user, order in (in_dump | in_log).items():
         expect(shop.order(new.nodes[-1], user) == order, f"a retry by {user} placed a second order")
@@ -164,7 +168,7 @@ def lose_all_hosts(old, shop, skipped, backup=BACKUP):
 
 def lose_local_postgres(reader, shop):
     """Follows "Restore only PostgreSQL" after the loss of the server that setup had installed."""
-    before = read_state(reader), read_stock_version(reader)
+    before = read_state(reader), read_last_move(reader)
     reader.output(r"""
         version=$(pg_lsclusters --no-header | cut -d ' ' -f 1)
         pg_dropcluster --stop $version main
@@ -177,5 +181,5 @@ def lose_local_postgres(reader, shop):
     reader.output(re.search(r"`(holdfastctl backup restore \S+ unused.snapshot)`", PAGE.read_text(encoding="utf-8"))[1])
     reader.output("rm unused.snapshot; systemctl start holdfastd holdfast-relay holdfast-backup")
     shop.wait_until_ready(reader.nodes)
-    after = read_state(reader), read_stock_version(reader)
+    after = read_state(reader), read_last_move(reader)
     expect(after == before, f"before the loss:\n{before}\nafter the restore:\n{after}")
