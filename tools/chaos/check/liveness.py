@@ -16,7 +16,8 @@ import bisect
 
 FIRST_ACK_S, GAP_S = 10.0, 10.0
 UNNOTICED = ("relay-kill", "receiver-failing", "stuck-log")  # no order waits for an event or a log line
-# The victims of these serve nobody until they are healed. Those of a partition can be the side that serves.
+# The victims of these can be unable to serve anybody until they are healed: a full disk stops a node at its next log segment.
+# The victims of a partition can be the side that serves.
 STOPPING = ("kill", "pause", "stuck-disk", "disk-stall", "disk-full", "write-error", "torn-write", "power-loss")
 
 
