@@ -201,6 +201,14 @@ static void check_order_command(struct fairness *f, const struct reply *reply, b
     }
 }
 
+/* Whether money has come back for an order that was refunded in full, or may have been. After a count, that order takes its units
+ * from the free ones. */
+static bool revives_order(const struct fairness *f, const struct reply *reply)
+{
+    return f->command.kind == COMMAND_PAYMENT_REFUNDED && reply->amount < 0 &&
+           (f->before.id != reply->order || f->before.status == ORDER_REFUNDED);
+}
+
 /* Notes what the next observation needs to know of a command that has succeeded. */
 static void note_success(struct fairness *f, const struct reply *reply)
 {
@@ -212,10 +220,8 @@ static void note_success(struct fairness *f, const struct reply *reply)
     } else if (c->kind == COMMAND_SALE_PUT) {
         leftovers_note_put(f, c->sale_put.id);
     }
-    /* After a count, money that comes back takes its order's units from the free ones. */
-    bool regains_money = c->kind == COMMAND_PAYMENT_REFUNDED && reply->amount < 0;
-    if (c->kind == COMMAND_FORMAT_RAISE || c->kind == COMMAND_SALE_DRAW || regains_money ||
-        (is_payment(c) && c->payment.paid_ms != 0)) {
+    if (c->kind == COMMAND_FORMAT_RAISE || c->kind == COMMAND_SALE_DRAW ||
+        revives_order(f, reply) || (is_payment(c) && c->payment.paid_ms != 0)) {
         holds_forget(f);
     }
 }
