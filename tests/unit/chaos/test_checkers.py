@@ -185,6 +185,7 @@ class FaultsInSuccession(unittest.TestCase):
         for fault in (("delay", "n1+n2+n3"), ("partition", "n1+n2"), ("pg-kill", "pg"), ("relay-kill", "r1")):
             self.assertIs(self.liveness(fault), False, fault)
         self.assertIs(self.liveness(("write-error", "n1+n2+n3"), where="checkpoint"), False)
+        self.assertIs(self.liveness(("stuck-disk", "n1+n2+n3"), left_out=True), False)
 
 
 class SpoiltHistories(unittest.TestCase):

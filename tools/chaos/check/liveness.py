@@ -16,7 +16,7 @@ import bisect
 
 FIRST_ACK_S, GAP_S = 10.0, 10.0
 UNNOTICED = ("relay-kill", "receiver-failing", "stuck-log")  # no order waits for an event or a log line
-# The victims of these can be unable to serve anybody until they are healed: a full disk stops a node at its next log segment.
+# The victims of these may serve nobody until they are healed: a full disk stops a node at its next log segment.
 # The victims of a partition can be the side that serves.
 STOPPING = ("kill", "pause", "stuck-disk", "disk-stall", "disk-full", "write-error", "torn-write", "power-loss")
 
@@ -55,7 +55,7 @@ def heals(past):
 def outage_starts(past, run):
     """The times at which a fault begins that leaves no majority of the nodes, or no gateway."""
     gateways = run.get("plan", {}).get("gateways", 0)
-    stops = [b for b in past.faults if b.kind in STOPPING and b.fields.get("where") != "checkpoint"]
+    stops = [b for b in past.faults if b.kind in STOPPING and not b.left_out and b.fields.get("where") != "checkpoint"]
     starts = []
     for band in stops:
         stopped = {name for other in stops if other.start <= band.start and (other.end is None or other.end > band.start)
@@ -91,7 +91,7 @@ def check(case, result):
     outages = outage_starts(past, case.run)
     for band in heals(past):
         if any(band.end <= t <= band.end + first_ack for t in outages):
-            continue  # The cluster did not have its time to recover. The next heal is checked instead.
+            continue  # The cluster had too little time to recover. The next heal is checked instead.
         at = bisect.bisect_right(acks, band.end)
         waited = (acks[at] if at < len(acks) else past.end) - band.end
         if waited > first_ack and (band.end + first_ack <= end or at < len(acks)) and band.end < end:
