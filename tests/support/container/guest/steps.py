@@ -137,7 +137,7 @@ class Demo:
         self.do(f'curl -sSf -H "Authorization: Bearer $(cat {key})" {dashboard.removesuffix("dashboard")}v1/cluster')
 
     def check_readme(self) -> None:
-        commands = self.reader.commands("Place an order")
+        commands = self.reader.commands("Reserve a cart")
         assert '"pending_payment"' in self.do(commands[commands.index(". .demo/env"):])
 
     def check_suggestions(self) -> None:
@@ -154,7 +154,9 @@ class Demo:
 
     def check_restart(self) -> None:
         self.do("build-demo/tools/ctl/holdfastctl demo up --dir .demo")
-        assert "sweater" in self.do(". .demo/env; curl -sSf $HOLDFAST_URL/v1/sales/drop")
+        sweater = self.do('. .demo/env; curl -sSf $HOLDFAST_URL/v1/skus/sweater '
+                          '-H "Authorization: Bearer $(cat $HOLDFAST_BACKEND_KEY_FILE)"')
+        assert json.loads(sweater)["received"] == 100, sweater
 
 
 def main() -> None:
