@@ -143,7 +143,9 @@ def play(build: pathlib.Path, postgres: PrivatePostgres, database: str, data_for
     """entries: so many more are in the log than there need be."""
     url = postgres.database(database)
     recorded = not first_format.program(build).exists()  # an earlier release, which may have no credentials
-    cluster = Cluster(build, nodes=1, node_options=["--postgres-url", url], cluster_key=recorded)
+    # The recorded node had no checkpoint, so a slow machine must not reach the first one.
+    options = ["--postgres-url", url, "--checkpoint-interval", "1h"]
+    cluster = Cluster(build, nodes=1, node_options=options, cluster_key=recorded)
     if not recorded:  # a release that is recorded begins in format 1 by itself
         cluster.holdfastd = first_format.program(build)
     cluster.stage.keys = {role: cluster.stage.keys[role] for role in ROLES}
