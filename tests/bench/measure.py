@@ -39,6 +39,7 @@ class Sizes:
     settle_seconds = 12  # a node that has just begun writes spare segments and backs its memory
     persisted_orders = 500000
     turns = 20  # of encryption, each round
+    turn_seconds = 1  # the orders of all turns must fit in the cluster's limits
 
     @classmethod
     def shorten(cls, a):
@@ -191,19 +192,21 @@ SYSTEMS = {"holdfast": ("HTTP", "3", "is synced on a majority"),
            "etcd": ("HTTP", "3", "is synced on a majority")}
 
 
+def cost_of_orders(c: Cluster, connections: int, seconds: int) -> dict[str, Any]:
+    """A run of wrk with the CPU time of each process. A full cluster would be measured with refusals, so that is an error."""
+    pids = {name: process["pid"] for name, process in c.state["processes"].items()}
+    sale, url = c.sale(), c.state["addresses"]["url"]
+    run = peers.with_cost(pids, lambda: peers.wrk(url, connections, seconds, peers.HERE / "orders.lua", sale))
+    if not is_outcome(run, False):
+        raise SystemExit(f"WRONG: holdfast refused {run['refused']} of {run['requests']} orders")
+    return run
+
+
 def other_systems(a: argparse.Namespace, r: Results) -> None:
     """Rate and processor time of orders in other stores, each over its own protocol, without TLS and without a second store."""
     found: dict[str, list[dict[str, Any]]] = {system: [] for system in SYSTEMS}
     with cluster(a.build, "--no-postgres") as c:
-        pids = {name: process["pid"] for name, process in c.state["processes"].items()}
-
-        def holdfast(seconds: int) -> dict[str, Any]:
-            sale, url = c.sale(), c.state["addresses"]["url"]
-            run = peers.with_cost(pids, lambda: peers.wrk(url, 128, seconds, peers.HERE / "orders.lua", sale))
-            if not is_outcome(run, False):
-                raise SystemExit(f"WRONG: holdfast refused {run['refused']} of {run['requests']} orders")
-            return run
-
+        holdfast = functools.partial(cost_of_orders, c, 128)
         for _ in range(a.rounds):
             for system, run in zip(SYSTEMS, (holdfast, peers.redis, peers.postgres, peers.etcd)):
                 found[system].append(r.keep(f"peer {system}", run(a.seconds)))
@@ -220,9 +223,7 @@ def encryption(a: argparse.Namespace, r: Results) -> None:
         for turn in range(a.rounds * Sizes.turns // 2 or 1):
             both = [("plain", plain), ("encrypted", encrypted)]
             for name, c in both if turn % 2 else both[::-1]:
-                pids = {process: of["pid"] for process, of in c.state["processes"].items()}
-                run = peers.with_cost(pids, functools.partial(peers.wrk, c.state["addresses"]["url"], 64, a.seconds,
-                                                              peers.HERE / "orders.lua", c.sale()))
+                run = cost_of_orders(c, 64, Sizes.turn_seconds)
                 nodes = sorted((us for process, us in run["us"].items() if process.startswith("node-")), reverse=True)
                 found[name].append({"gateway": run["us"]["gateway"], "leader": nodes[0], "followers": sum(nodes[1:])})
                 r.keep(f"encryption {name}", run)
