@@ -619,11 +619,10 @@ static void test_won_dispute_may_take_a_kept_unit(void **state)
     uint64_t disputed = buy("u:bob", units(1, "A"), nothing);
     snprintf(payment, sizeof payment, "key-%u", script.count - 1);
     assert_int_equal(report_chargeback(disputed, payment, 1000), ORDER_REFUNDED);
-    succeed(STAFF, (struct command){.kind = COMMAND_STOCK_COUNT,
-                                    .stock_count = {.sku = a,
-                                                    .counted = 3,
-                                                    .unshipped = -1,
-                                                    .is_on_hand = true}});
+    succeed(STAFF,
+            (struct command){
+                .kind = COMMAND_STOCK_COUNT,
+                .stock_count = {.sku = a, .counted = 3, .unshipped = -1, .is_on_hand = true}});
     uint64_t cancelled = reserve("u:cy", units(1, "A"));
     reserve("u:di", units(2, "A"));
     enter("u:ann", "s", units(2, "A"));
