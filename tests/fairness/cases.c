@@ -73,7 +73,7 @@ static void deliver(const char *sku, int64_t units)
 /* A, B and C have no stock yet, and P is another offer of the pool A. */
 static void begin_in_format(uint32_t format, uint32_t orders_max)
 {
-    const struct command_limits limits = {.skus_max = 4,
+    const struct command_limits limits = {.skus_max = 5,
                                           .sales_max = 2,
                                           .users_max = 8,
                                           .eligibilities_max = 8,
@@ -397,6 +397,33 @@ static void test_exchange_without_restock_takes_a_unit(void **state)
     }
 }
 
+/* The entry for the kit fits only after the exchange, which has given up a missing unit. */
+static void test_exchange_of_a_missing_unit_passes_nobody(void **state)
+{
+    (void)state;
+    const struct sku_parts parts = {.count = 2,
+                                    .items = {{.sku = STR_LITERAL("A"), .quantity = 1},
+                                              {.sku = STR_LITERAL("B"), .quantity = 1}}};
+    struct command_sale d = usual_sale("s");
+    begin_in_format(9, 16);
+    succeed(STAFF, (struct command){.kind = COMMAND_SKU_PUT,
+                                    .sku_put = {.sku = STR_LITERAL("K"), .parts = parts}});
+    d.offers[P].sku = str_from("K");
+    d.offers[P].oversell_allowance = 1;
+    put(&d);
+    deliver("A", 1);
+    deliver("B", 9);
+    uint64_t id = buy("u:bob", units(1, "A"), nothing);
+    succeed(STAFF, (struct command){.kind = COMMAND_STOCK_WRITE_OFF,
+                                    .stock_write_off = {.sku = STR_LITERAL("A"), .units = 1}});
+    enter("u:ann", "s", units(1, "K"));
+    assert_waiting("u:ann");
+    succeed(STAFF, (struct command){.kind = COMMAND_ORDER_EXCHANGE,
+                                    .order_exchange = {
+                                        .order = id, .lines_count = 1, .lines = {units(1, "B")}}});
+    expect(ORDER_DIRECT, 0);
+}
+
 static void test_exchange_leaves_the_units_of_the_next_sale(void **state)
 {
     (void)state;
@@ -645,6 +672,7 @@ int main(void)
         cmocka_unit_test(test_waived_units_refund_nothing),
         cmocka_unit_test(test_nobody_passes_an_entry_that_fits),
         cmocka_unit_test(test_exchange_without_restock_takes_a_unit),
+        cmocka_unit_test(test_exchange_of_a_missing_unit_passes_nobody),
         cmocka_unit_test(test_exchange_leaves_the_units_of_the_next_sale),
         cmocka_unit_test(test_exchange_leaves_the_units_of_a_larger_request),
         cmocka_unit_test(test_refunded_money_buys_nothing),

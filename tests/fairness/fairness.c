@@ -163,30 +163,18 @@ static void check_late_payment(struct fairness *f, const struct holding *after)
     }
 }
 
-/* The units that the command's order gave up. Without a restock, only those that it still has remain in the stock. */
-static struct holding units_given_back(const struct fairness *f, const struct holding *after)
-{
-    const struct command *c = &f->command;
-    struct holding given = f->before;
-    bool are_gone = c->kind == COMMAND_ORDER_EXCHANGE && given.status == ORDER_PAID &&
-                    !c->order_exchange.restock;
-    for (struct held_line *l = given.lines; are_gone && l < given.lines + given.count; l++) {
-        const struct held_line *kept = holding_find(after, name_str(&l->sku));
-        l->units = kept != NULL ? smaller(l->units, kept->units) : 0;
-    }
-    return given;
-}
-
 /* is_new: the order in the reply held no units before. */
 static void check_order_command(struct fairness *f, const struct reply *reply, bool is_new)
 {
     struct holding after;
     struct taken taken;
     holding_read(f->engine, reply->order, &after);
-    const struct holding given = units_given_back(f, &after);
     taken.count = 0;
     taken_add(f->engine, &taken, &after, 1);
-    taken_add(f->engine, &taken, &given, -1);
+    taken_add(f->engine, &taken, &f->before, -1);
+    if (f->command.kind == COMMAND_ORDER_EXCHANGE) {
+        pools_add_write_offs(f, &taken);
+    }
     order_check_command(f, &taken);
     value_check_command(f, &after, reply);
     money_check_gifts(f, &after);

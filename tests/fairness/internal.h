@@ -181,6 +181,7 @@ const struct held_line *line_staying(const struct holding *before, const struct 
 /* -1: the sale does not offer it in the currency of the order. In a catalogue, it is the order line's own price. */
 int64_t price_today(const struct engine *e, const struct holding *h, const struct held_line *line);
 
+void taken_add_units(struct taken *t, struct str pool, int64_t units, bool unpaid);
 /* Adds the units that the order holds; sign is 1 or -1. */
 void taken_add(const struct engine *e, struct taken *t, const struct holding *h, int sign);
 /* t may be NULL. */
@@ -214,6 +215,9 @@ int64_t entries_limit_cart(const struct fairness *f, struct str pool, int64_t al
 /* Notes a SKU that was put. */
 void pools_add(struct fairness *f, struct str sku);
 void pools_read(struct fairness *f);
+/* Adds the units that have left the stock since the previous observation. An exchange without a restock writes off those that
+ * it gives up, unless they were missing. */
+void pools_add_write_offs(const struct fairness *f, struct taken *taken);
 
 /* ---- ledger.c ---- */
 

@@ -30,3 +30,12 @@ void pools_read(struct fairness *f)
         }
     }
 }
+
+void pools_add_write_offs(const struct fairness *f, struct taken *taken)
+{
+    for (const struct pool *p = f->pools; p < f->pools + f->pools_count; p++) {
+        if (p->received < p->received_before) {
+            taken_add_units(taken, name_str(&p->id), p->received_before - p->received, false);
+        }
+    }
+}

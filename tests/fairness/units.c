@@ -156,7 +156,7 @@ static const struct taken_item *taken_find(const struct taken *t, struct str poo
     return NULL;
 }
 
-static void taken_add_units(struct taken *t, struct str pool, int64_t units, bool unpaid)
+void taken_add_units(struct taken *t, struct str pool, int64_t units, bool unpaid)
 {
     const struct taken_item *found = taken_find(t, pool);
     size_t at = found != NULL ? (size_t)(found - t->items) : t->count;
