@@ -85,9 +85,7 @@ def take_turn(cluster: measure.Cluster, service: int | None,
     figures = FIGURES.search(printed)
     if bench.returncode != 0 or not figures:
         raise SystemExit(f"WRONG:\n{printed}{checks}")
-    answers = printed.rpartition("answers")[2].strip()
-    if "," in answers:
-        print(f"Not every order succeeded: {answers}", file=sys.stderr)
+    peers.require_orders({code: int(count) for code, count in re.findall(r"(\w+) (\d+)", printed.rpartition("answers")[2])})
     cluster_us, service_us = ((later - earlier) * 1e6 / int(figures["orders"]) for later, earlier in zip(after, before))
     return {"orders_per_second": float(figures["rate"]), "cluster_us_per_order": cluster_us, "service_us_per_order": service_us,
             "p50_ms": float(figures["p50"]), "p99_ms": float(figures["p99"])}, lags

@@ -11,7 +11,6 @@ import argparse
 import json
 import pathlib
 import subprocess
-import sys
 import time
 from collections.abc import Iterable
 
@@ -50,8 +49,7 @@ def main() -> None:
                 wait_for_cycle(service.stderr)
                 answers = cluster.measure("orders", "--connections", 64, "--duration", f"{options.seconds}s",
                                           "--rate", options.rate)["answers"]
-                if set(answers) != {"OK"}:
-                    print(f"Not every order succeeded: {answers}", file=sys.stderr)
+                peers.require_orders(answers)
                 orders = answers["OK"]
                 cluster.drain()
                 if time.monotonic() > due - 2:

@@ -26,6 +26,8 @@ import sys
 import tempfile
 import time
 
+import peers
+
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parents[2] / "tools" / name) for name in ("chaos", "local")]
 from cluster import Cluster  # noqa: E402
 
@@ -53,7 +55,9 @@ class Bench:
             capture_output=True, text=True, timeout=seconds + 120)
         if done.returncode != 0:
             raise SystemExit(f"WRONG: {done.stdout}\n{done.stderr}")
-        return json.loads(done.stdout)
+        result = json.loads(done.stdout)
+        peers.require_orders(result["answers"])
+        return result
 
 
 def wait_said(node, pattern):

@@ -56,9 +56,14 @@ def reads(c: Cluster, a: argparse.Namespace) -> None:
     url = c.state["addresses"]["url"] + "/v1/sales/" + c.sale()["SALE"]
     script = peers.HERE / "refresh.lua"
     time.sleep(1)  # until each node knows the sale
+
+    def rate(server: str) -> float:
+        run = peers.wrk(server, 64, a.seconds, script)
+        peers.require_success(run["refused"], run["requests"])
+        return float(run["rate"])
+
     with nginx_with(url) as ceiling:
-        pairs = [(peers.wrk(url, 64, a.seconds, script)["rate"], peers.wrk(ceiling, 64, a.seconds, script)["rate"])
-                 for _ in range(a.rounds)]
+        pairs = [(rate(url), rate(ceiling)) for _ in range(a.rounds)]
     ratios("reads of a hot sale, holdfast and nginx", pairs, "a second")
 
 
@@ -184,8 +189,8 @@ def pages(c: Cluster, a: argparse.Namespace) -> None:
     before, memory = [processor_s(c, kind) for kind in kinds], memory_mb(c)
     done = subprocess.run([c.bench, "pages", "--state", f"{c.dir}/demo.json", "--pages", str(a.pages), "--addresses", "500",
                            "--quiet", "--json"], stdout=subprocess.PIPE, text=True, timeout=600)
-    if not done.stdout:
-        sys.exit(f"holdfast-bench pages ended with status {done.returncode}")
+    if done.returncode != 0:
+        sys.exit(f"WRONG: holdfast-bench pages ended with status {done.returncode}\n{done.stdout}")
     found = json.loads(done.stdout)
     used = [processor_s(c, kind) - s for kind, s in zip(kinds, before)]
     print(f"{a.pages} open pages: {found['troubled']} troubles shown; orders p50 {found['order_p50_ms']:.0f}, p99 "

@@ -7,7 +7,7 @@ Usage: tests/bench/measure.py [--build DIR] [--seconds N] [--rounds N] [--out FI
 
 Without names: all. Nothing else should run on the machine meanwhile. A cluster of its own is started under
 /var/tmp (holdfastctl demo up) and removed. Prints a table in Markdown; --out keeps every single result as
-JSON lines. Exits 1 if any outcome was wrong.
+JSON lines. Exits 1 if any outcome was wrong. The turns of encryption and rush last a second, whatever --seconds is.
 """
 import argparse
 import base64
@@ -172,14 +172,9 @@ def median(values, key):
     return statistics.median(v[key] for v in values)
 
 
-def failures(runs):
-    """A rate of refusals is no rate: say so."""
-    errors = sum(run.get("errors", 0) for run in runs)
-    return f"; **{errors} answers were no orders**" if errors else ""
-
-
 def bench_rate(c, connections, seconds, *more):
     result = c.measure("orders", "--connections", connections, "--duration", f"{seconds}s", *more)
+    peers.require_orders(result["answers"])
     errors = sum(count for code, count in result["answers"].items() if code != "OK")
     return {"rate": result["answered_per_second"], "errors": errors, **{f"{k}_ms": v for k, v in result["latency_ms"].items()},
             "generator_us": result["generator_us_per_request"]}
@@ -193,12 +188,11 @@ SYSTEMS = {"holdfast": ("HTTP", "3", "is synced on a majority"),
 
 
 def cost_of_orders(c: Cluster, connections: int, seconds: int) -> dict[str, Any]:
-    """A run of wrk with the CPU time of each process. A full cluster would be measured with refusals, so that is an error."""
+    """A run of wrk with the CPU time of each process."""
     pids = {name: process["pid"] for name, process in c.state["processes"].items()}
     sale, url = c.sale(), c.state["addresses"]["url"]
     run = peers.with_cost(pids, lambda: peers.wrk(url, connections, seconds, peers.HERE / "orders.lua", sale))
-    if not is_outcome(run, False):
-        raise SystemExit(f"WRONG: holdfast refused {run['refused']} of {run['requests']} orders")
+    peers.require_success(run["refused"], run["requests"])
     return run
 
 
@@ -248,10 +242,11 @@ def rush(a, r):
         sale, url = c.sale(), c.state["addresses"]["url"]
         runs = [r.keep(f"rush {second}", peers.wrk(url, 128, 1, peers.HERE / "orders.lua", sale))
                 for second in range(Sizes.rush_seconds)]
+    peers.require_success(sum(run["refused"] for run in runs), sum(run["requests"] for run in runs))
     rates = sorted(run["rate"] for run in runs)
     r.row("", f"a rush of {Sizes.rush_seconds} s, 128 connections, second by second",
           f"median {statistics.median(rates):,.0f}/s, lowest {rates[0]:,.0f} and {rates[1]:,.0f}/s, highest p99 "
-          f"{max(run['p99_ms'] for run in runs):.0f} ms" + failures(runs), "")
+          f"{max(run['p99_ms'] for run in runs):.0f} ms", "")
 
 
 def p4(a, r):
@@ -264,8 +259,7 @@ def p4(a, r):
             runs.append(r.keep("p4", bench_rate(c, 128, a.seconds, "--rate", rate)))
             c.drain()
     r.row("P4", f"latency at {rate:,}/s, open loop",
-          failures(runs) + " ".join(f"{q} {median(runs, key):.2f} ms" for q, key in
-                   (("p50", "p50_ms"), ("p99", "p99_ms"), ("p99.9", "p999_ms"))),
+          " ".join(f"{q} {median(runs, key):.2f} ms" for q, key in (("p50", "p50_ms"), ("p99", "p99_ms"), ("p99.9", "p999_ms"))),
           "p50 ≤ 1 ms, p99 ≤ 3 ms, p99.9 ≤ 10 ms")
 
 

@@ -102,6 +102,18 @@ def wrk_result(text: str) -> dict[str, Any]:
     return dict(json.loads(found[1]))
 
 
+def require_success(failed: int, requests: int) -> None:
+    """A figure of refusals, as from a full cluster, would mislead. A system that is too busy may refuse a few requests."""
+    if failed > requests / 100:
+        raise SystemExit(f"WRONG: {failed} of {requests} requests did not succeed")
+
+
+def require_orders(answers: dict[str, int]) -> None:
+    """answers: the number of responses with each code, as holdfast-bench reports them."""
+    requests = sum(answers.values())
+    require_success(requests - answers.get("OK", 0), requests)
+
+
 def wrk(url, connections, seconds, script, environment=None):
     while True:  # a busy machine may need longer for the first answer
         text = output("wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "-s", script, url,
@@ -218,6 +230,7 @@ def etcd(seconds, connections=128):
         followers = {f"follower {url}": pid for url, pid in members.items() if url != leader}
         result = with_cost({"leader": members[leader], **followers},
                            lambda: wrk(leader, connections, seconds, script, {"KEYS": str(d / "keys")}))
+        require_success(result["refused"], result["requests"])
         result["us"]["followers"] = sum(result["us"].pop(name) for name in followers)
         return result
 
