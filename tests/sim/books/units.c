@@ -95,8 +95,8 @@ void books_take_units(struct sim_books *b, struct book_order *o, const struct ev
     books_count(b, REACHED_KIT_FROM_LINE, kit && v->order.from_line);
 }
 
-/* Only the newest order of a chain holds units. It shares the fate of the money, unless it was pruned, or a rehearsal is
- * being cleared order by order. */
+/* Only the newest order of a chain holds units. It shares the fate of the money, unless it was pruned or lost, or a
+ * rehearsal is being cleared order by order. */
 void books_check_chain(struct sim_books *b, const struct engine *e, const struct book_order *o)
 {
     const struct book_order *first = o->paid_with != 0 ? books_order(b, o->paid_with) : o;
@@ -111,7 +111,8 @@ void books_check_chain(struct sim_books *b, const struct engine *e, const struct
         at = books_order(b, at->replaces);
         BOOKS_REQUIRE(b, units_held(at) == 0, at->id, "it was exchanged, and holds units");
     }
-    if (first->rehearsal || engine_may_have_pruned(e, newest->id)) {
+    if (first->rehearsal || engine_may_have_pruned(e, newest->id) ||
+        engine_may_have_lost(e, newest->id)) {
         return;
     }
     bool keeps_fee =
