@@ -63,7 +63,7 @@ test('sim two leaders with different times', sim, suite: 'sim', timeout: 300,
 # A leader stalls between its fence and its read of the watermarks, and then finds its successor's events.
 test('sim deposed leader finds later events', sim, suite: 'sim', timeout: 300,
   args: ['--machine', 'engine', '--drops', '--seed', '6000776', '--quiet'])
-# PostgreSQL loses the order that holds the units after an exchange, and the shop then refunds all the money.
+# After a recorded loss, the new order of an exchange contradicts the stock and counts as lost. The shop refunds all the money.
 test('sim refund after a lost exchange', sim, suite: 'sim', timeout: 300,
   args: ['--machine', 'engine', '--drops', '--seed', '7100757', '--quiet'])
 # And what a log does that cuts off what it should refuse, and a leader that stays on a stuck disk.

@@ -34,7 +34,8 @@ struct book_order {
     enum order_status status;
     bool payment_pending, exchanges_closed, rehearsal;
     bool recalled, restocked;
-    uint64_t seen; /* the last look at memory that found it, or that preceded an event of it */
+    bool may_be_lost; /* it predates a loss, and its chain has changed while it was not in memory */
+    uint64_t seen;    /* the last look at memory that found it, or that preceded an event of it */
     int64_t amount, goods, discounts, refunded;
     int64_t credit; /* of an order that an exchange created */
     uint32_t lines_count;

@@ -104,15 +104,18 @@ void books_check_chain(struct sim_books *b, const struct engine *e, const struct
         BOOKS_REQUIRE(b, o == first, o->id, "the order with its payment names no exchange");
         return;
     }
-    const struct book_order *newest = books_order(b, first->replaced_by);
+    struct book_order *newest = books_order(b, first->replaced_by);
     BOOKS_REQUIRE(b, newest->replaced_by == 0, first->id, "it does not name the newest order");
     for (const struct book_order *at = newest; at != first;) {
         BOOKS_REQUIRE(b, at->paid_with == first->id, at->id, "it is in another order's chain");
         at = books_order(b, at->replaces);
         BOOKS_REQUIRE(b, units_held(at) == 0, at->id, "it was exchanged, and holds units");
     }
-    if (first->rehearsal || engine_may_have_pruned(e, newest->id) ||
-        engine_may_have_lost(e, newest->id)) {
+    struct order_view in_memory;
+    if (engine_order_predates_loss(e, newest->id) && !engine_get_order(e, newest->id, &in_memory)) {
+        newest->may_be_lost = true;
+    }
+    if (first->rehearsal || engine_may_have_pruned(e, newest->id) || newest->may_be_lost) {
         return;
     }
     bool keeps_fee =
