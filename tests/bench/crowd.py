@@ -24,7 +24,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 import peers
-from measure import TOP, Cluster, Sizes, bench_rate, cluster, is_outcome
+from measure import TOP, Cluster, Sizes, bench_rate, cluster
 
 PAUSE_MS = 50      # people who refresh ask again after this
 NETWORK_SEGMENT_BYTES = 1400
@@ -115,7 +115,8 @@ def refusals(c: Cluster, a: argparse.Namespace) -> None:
             compare_p99(f"beside {a.refusals_rate:,} {what} a second", c, a,
                         lambda: pressing(url, a.refusals_rate, environment, seen))
             rate, processor = (statistics.median(run[key] for run in seen) for key in ("rate", "processor"))
-            assert all(is_outcome(run, refused) for run in seen), seen
+            for run in seen:
+                peers.require_success(run["requests"] - run["refused"] if refused else run["refused"], run["requests"])
             print(f"    {rate:,.0f} a second were answered; sending them took {processor:.2f} of a processor", flush=True)
 
 

@@ -225,11 +225,6 @@ def encryption(a: argparse.Namespace, r: Results) -> None:
         r.row("", f"processor time of an order, {name} links", in_parts(rounds), "")
 
 
-def is_outcome(result: dict[str, Any], refused: bool) -> bool:
-    """Whether all were refused, or none. A few may have been answered otherwise by a system that was too busy."""
-    return abs(result["refused"] - refused * result["requests"]) <= result["requests"] / 100
-
-
 def in_parts(rounds: list[dict[str, float]]) -> str:
     parts = {name: median(rounds, name) for name in rounds[0]}
     names = " + ".join(f"{name} {us:,.1f}" for name, us in parts.items())
@@ -242,7 +237,8 @@ def rush(a, r):
         sale, url = c.sale(), c.state["addresses"]["url"]
         runs = [r.keep(f"rush {second}", peers.wrk(url, 128, 1, peers.HERE / "orders.lua", sale))
                 for second in range(Sizes.rush_seconds)]
-    peers.require_success(sum(run["refused"] for run in runs), sum(run["requests"] for run in runs))
+    for run in runs:
+        peers.require_success(run["errors"], run["requests"])
     rates = sorted(run["rate"] for run in runs)
     r.row("", f"a rush of {Sizes.rush_seconds} s, 128 connections, second by second",
           f"median {statistics.median(rates):,.0f}/s, lowest {rates[0]:,.0f} and {rates[1]:,.0f}/s, highest p99 "
@@ -258,6 +254,8 @@ def p4(a, r):
         for _ in range(a.rounds):
             runs.append(r.keep("p4", bench_rate(c, 128, a.seconds, "--rate", rate)))
             c.drain()
+    if errors := sum(run["errors"] for run in runs):
+        raise SystemExit(f"WRONG: {errors} orders did not succeed, so the highest percentiles would lack them")
     r.row("P4", f"latency at {rate:,}/s, open loop",
           " ".join(f"{q} {median(runs, key):.2f} ms" for q, key in (("p50", "p50_ms"), ("p99", "p99_ms"), ("p99.9", "p999_ms"))),
           "p50 ≤ 1 ms, p99 ≤ 3 ms, p99.9 ≤ 10 ms")

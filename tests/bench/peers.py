@@ -105,7 +105,7 @@ def wrk_result(text: str) -> dict[str, Any]:
 def require_success(failed: int, requests: int) -> None:
     """A figure of refusals, as from a full cluster, would mislead. A system that is too busy may refuse a few requests."""
     if failed > requests / 100:
-        raise SystemExit(f"WRONG: {failed} of {requests} requests did not succeed")
+        raise SystemExit(f"WRONG: {failed} of {requests} requests did not get the expected response")
 
 
 def require_orders(answers: dict[str, int]) -> None:
