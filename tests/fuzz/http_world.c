@@ -137,7 +137,7 @@ enum client_outcome client_submit(struct client *c, struct client_submit *req, c
     struct command decoded;
     (void)c;
     CHECK(size <= COMMAND_SIZE_MAX && command_decode(&decoded, command, size) == 0);
-    CHECK(decoded.scope.len > 0);
+    CHECK(decoded.scope.len > 0 || decoded.kind == COMMAND_NOTE); /* A note has no key. */
     CHECK(deadline_ms >= memory_uv_now_ms);
     http_world_commands++;
     if (pending_count == PENDING_MAX) {
