@@ -1,4 +1,5 @@
 """How a test gets a network namespace of its own, which has only a loopback device."""
+import ctypes
 import os
 import subprocess
 import sys
@@ -6,6 +7,7 @@ import sys
 from skips import NO_NETWORK, can_make_network, skip_all
 
 ENTERED = "HOLDFAST_TEST_OWN_NETWORK"
+CLONE_NEWNET = 0x40000000
 
 
 def enter() -> bool:
@@ -21,3 +23,10 @@ def enter() -> bool:
 def enter_or_skip() -> None:
     if not enter():
         skip_all(NO_NETWORK)
+
+
+def enter_another() -> None:
+    """For a child of a script that has entered its namespace. The child must not have started threads yet."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "cannot create a network namespace")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)

@@ -11,6 +11,7 @@ import signal
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 
 import harness  # noqa: F401
 import own_network
@@ -23,6 +24,7 @@ from drop_year.clocks import DAY_S, WEEK_S, Clock, RealClock, ShiftedClock, ente
 from drop_year.drops import Drops
 from drop_year.growth import Growth
 from drop_year.host import Host
+from drop_year.twin import Link, started_twin
 from private_pg import PrivatePostgres
 from processes import wait
 from skips import require_postgres
@@ -115,7 +117,9 @@ class Year:
             self.pruned_through_week = len(self.ends_s) - self.quarter
             self.chores.prune(self.ends_s[-self.quarter], self.ends_s[self.pruned_through_week - 1])
 
-    def run_week(self, week: int) -> None:
+    def run_week(self, week: int, label: str = "week") -> None:
+        if self.growth:
+            self.growth.meet()
         self._sell(week)
         self._second_night(week, self._first_night(week))
         if week % self.quarter == 0:
@@ -128,9 +132,9 @@ class Year:
         self.host.wait_healthy()
         self.ends_s.append(time.time())
         in_memory = ", ".join(f"{used} of {name}" for name, used in self.host.usage().items() if used)
-        print(f"week {week}: {len(self.books.weeks[week])} orders; in use: {in_memory}", flush=True)
+        print(f"{label} {week}: {len(self.books.weeks[week])} orders; in use: {in_memory}", flush=True)
         if self.growth:
-            self.growth.end_week()
+            self.growth.end_week(f"{label} {week}")
 
     def close(self) -> None:
         self.host.wait_delivered()
@@ -162,24 +166,42 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+@contextlib.contextmanager
+def installed(options: argparse.Namespace, clock_folder: pathlib.Path | None = None) -> Iterator[Year]:
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
+    with contextlib.ExitStack() as stack:
+        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-year-", dir="/var/tmp")))
+        stack.enter_context(contextlib.chdir(folder))
+        webhook = stack.enter_context(WebhookServer())
+        host = stack.enter_context(Host(options.build, folder, stack.enter_context(PrivatePostgres())))
+        yield Year(host, ShiftedClock(clock_folder, host) if clock_folder else RealClock(options.hour), webhook, options)
+        host.stop()
+
+
+def run_twin(link: Link, options: argparse.Namespace, weeks: int) -> None:
+    own_network.enter_another()
+    with installed(options) as twin:
+        assert twin.growth
+        twin.growth.link = link
+        for week in range(1, weeks + 1):
+            twin.run_week(week, "the twin's week")
+
+
 def main() -> None:
     options = parse_options()
     require_postgres()
     own_network.enter_or_skip()
     with contextlib.ExitStack() as stack:
+        clock_folder = None
         if not options.no_restarts:
             clock_folder = enter_shifted_time(options.build)
             stack.callback(shutil.rmtree, clock_folder)
-        signal.signal(signal.SIGTERM, lambda *_: sys.exit(128 + signal.SIGTERM))
-        folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-year-", dir="/var/tmp")))
-        stack.enter_context(contextlib.chdir(folder))
-        webhook = stack.enter_context(WebhookServer())
-        host = stack.enter_context(Host(options.build, folder, stack.enter_context(PrivatePostgres())))
-        year = Year(host, RealClock(options.hour) if options.no_restarts else ShiftedClock(clock_folder, host), webhook, options)
+        year = stack.enter_context(installed(options, clock_folder))
         for week in range(1, options.weeks + 1):
             year.run_week(week)
+            if year.growth and year.growth.needs_twin(options.weeks):
+                year.growth.link = stack.enter_context(started_twin(run_twin, options, options.weeks - week))
         year.close()
-        host.stop()
     if year.growth and not year.growth.report():
         sys.exit(1)
 

@@ -1,36 +1,25 @@
-"""Measures each week of a year without restarts, and compares the last drops with the first ones after the warm-up.
-
-The warm-up ends when the event ring has wrapped and the log has dropped its first file. Each side of the comparison has three
-drops of each kind. Times are the mean of each kind's fastest drop, because the backup and other programs disturb some drops.
-Memory and disk use are the largest values, because the log grows and shrinks in steps.
-
-The machine's speed can change during the year. The load generator does the same work in every drop of a kind, at the same
-moments as the services. So times are judged as multiples of its CPU time.
-"""
+"""Measures each week of a year without restarts, and reports what has grown."""
 import collections
 import contextlib
 import gc
 import pathlib
 import re
-import statistics
 import sys
 import time
 from collections.abc import Iterator
 
 import harness
-from drop_year.drops import ALLOCATIONS
+from drop_year.comparison import COMPARED_WEEKS, SERVICES_CPU, TIME, Week, compare_sizes, compare_times, print_table, twin_is_due
 from drop_year.host import EVENTS_MAX, Host
+from drop_year.twin import Link
 from processes import children
 from served_host import BACKUP, SERVICES
 
 sys.path.append(str(harness.ROOT / "tests/bench"))
 from peers import used_s  # noqa: E402
 
-GROWTH_MAX = 1.10
-COMPARED_WEEKS = 3 * len(ALLOCATIONS)
 MIB = 1 << 20
-TIME = "Time of a drop"
-YARDSTICK = "CPU time of the load generator"
+SEGMENTS_MAX = 7  # What docs/operations/disks.md allows for spare and partly used segments alone.
 
 
 def resident_mib(pid: int) -> float:
@@ -38,55 +27,77 @@ def resident_mib(pid: int) -> float:
     return int(re.findall(r"^VmRSS:\s*(\d+)", status, re.MULTILINE)[0]) / 1024
 
 
-def disk_mib(folder: pathlib.Path) -> float:
+def is_segment(path: pathlib.Path) -> bool:
+    """A file of the log: in use, spare, or a spare that is being written."""
+    return re.fullmatch(r"(spare-)?[0-9a-f]{16}\.(wal|tmp)", path.name) is not None
+
+
+def disk_without_segments_mib(folder: pathlib.Path) -> float:
     blocks = 0
     for path in folder.rglob("*"):
         with contextlib.suppress(FileNotFoundError):
-            blocks += path.stat().st_blocks
+            blocks += 0 if is_segment(path) else path.stat().st_blocks
     return blocks * 512 / MIB
 
 
-def combine(name: str, weeks: list[dict[str, float]]) -> float:
-    values, kinds = [week[name] for week in weeks], len(ALLOCATIONS)
-    return max(values) if name.endswith("(MiB)") else statistics.mean(min(values[kind::kinds]) for kind in range(kinds))
+def last_drops(count: int) -> str:
+    return f"{count - COMPARED_WEEKS + 1} to {count}"
 
 
 class Growth:
     def __init__(self, host: Host) -> None:
         self.host = host
-        self.weeks: list[dict[str, float]] = []
-        self.warm_up_weeks: int | None = None
+        self.link: Link | None = None
+        self.weeks: list[Week] = []
+        self.twin_weeks: list[Week] = []
+        self.warm_up_weeks: int | None = None  # until the event ring has wrapped and the log has dropped its first segment
         self.busy_s: dict[str, float] = collections.defaultdict(float)
+
+    def needs_twin(self, year_weeks: int) -> bool:
+        return self.link is None and twin_is_due(len(self.weeks), year_weeks, self.warm_up_weeks)
+
+    def meet(self) -> None:
+        if self.link:
+            self.link.meet()
 
     def _read_clocks(self) -> dict[str, float]:
         """The backup's work follows its own timer and not the drops, so it is left out."""
         services = {f"CPU time of {name}": used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
-        return {TIME: time.monotonic(), YARDSTICK: time.process_time(), **services}
+        return {TIME: time.monotonic(), SERVICES_CPU: sum(services.values()), **services,
+                "CPU time of the load generator": time.process_time()}
 
     @contextlib.contextmanager
     def busy(self) -> Iterator[None]:
         """Counts as the drop's time, until its events are delivered."""
+        self.meet()
         begun = self._read_clocks()
         yield
         self.host.wait_delivered()
         for name, seconds in self._read_clocks().items():
             self.busy_s[name] += seconds - begun[name]
 
-    def end_week(self) -> None:
-        pids = self.host.pids()
-        week = {f"{name} (s)": self.busy_s[name] for name in (TIME, YARDSTICK)}
-        week.update({f"{name} (relative)": seconds / self.busy_s[YARDSTICK]
-                     for name, seconds in self.busy_s.items() if name != YARDSTICK})
+    def _read_sizes(self) -> dict[str, float]:
+        pids, sizes_mib = self.host.pids(), {}
         for service in SERVICES:
             workers = children(pids[service]) if service != BACKUP else []
-            week[f"Memory of {service} (MiB)"] = sum(map(resident_mib, [pids[service], *workers]))
-        week["Disk of the node (MiB)"] = disk_mib(self.host.dir / "data")
+            sizes_mib[f"Memory of {service}"] = sum(map(resident_mib, [pids[service], *workers]))
+        sizes_mib["Disk of the node without its segments"] = disk_without_segments_mib(self.host.dir / "data")
+        return sizes_mib
+
+    def end_week(self, title: str) -> None:
+        week = Week(dict(self.busy_s), self._read_sizes())
         self.weeks.append(week)
-        gc.freeze()  # The clients' growing books must not slow down the load generator.
         self.busy_s.clear()
-        print("   ", " ".join(f"{value:.2f}" for value in week.values()), flush=True)
+        gc.freeze()  # The clients' growing books must not slow down the load generator.
+        segments = [path.name for path in (self.host.dir / "data/log").iterdir() if is_segment(path)]
+        figures = " ".join(f"{value:.2f}" for value in (*week.times_s.values(), *week.sizes_mib.values()))
+        spares = sum(name.startswith("spare-") for name in segments)
+        print(f"{title}: {figures}; {len(segments)} segments, {spares} of them spare", flush=True)
+        assert len(segments) <= SEGMENTS_MAX, f"the log has grown: {sorted(segments)}"
         if self.warm_up_weeks is None and self._has_wrapped():
             self.warm_up_weeks = len(self.weeks)
+        if self.link:
+            self.twin_weeks.append(self.link.meet(week))
 
     def _has_wrapped(self) -> bool:
         first_log_file = self.host.dir / "data/log/0000000000000001.wal"
@@ -95,16 +106,14 @@ class Growth:
     def report(self) -> bool:
         """Prints the comparison. Returns False if something has grown by more than a tenth."""
         count, start = COMPARED_WEEKS, self.warm_up_weeks
-        if start is None or start + 2 * count > len(self.weeks):
+        if start is None or start + 2 * count > len(self.weeks) or start + count > len(self.twin_weeks):
             print("No comparison: too few drops came after the event ring and the log had wrapped.")
             return True
-        print(f"| | Drops {start + 1} to {start + count} | Drops {len(self.weeks) - count + 1} to {len(self.weeks)} | Change |")
-        print("|---|---|---|---|")
-        grown = []
-        for name in self.weeks[0]:
-            first, last = combine(name, self.weeks[start:][:count]), combine(name, self.weeks[-count:])
-            print(f"| {name} | {first:.2f} | {last:.2f} | {f'{last / first - 1:+.0%}' if first else ''} |")
-            if last > GROWTH_MAX * first and not name.startswith("CPU") and not name.endswith("(s)"):
-                grown.append(name)
-        print(f"Grown by more than a tenth: {', '.join(grown) or 'nothing'}")
+        lasts, late_title = self.weeks[-count:], f"Drops {last_drops(len(self.weeks))}"
+        times = compare_times(self.twin_weeks[-count:], lasts)
+        sizes = compare_sizes(self.weeks[start:][:count], lasts)
+        print_table(f"The twin's drops {last_drops(len(self.twin_weeks))}", late_title, times)
+        print_table(f"Drops {last_drops(start + count)}", late_title, sizes)
+        grown = [row.name for row in times + sizes if row.has_grown()]
+        print(f"\nGrown by more than a tenth: {', '.join(grown) or 'nothing'}")
         return not grown
