@@ -3,47 +3,64 @@
 import unittest
 
 import harness  # noqa: F401
-from drop_year.comparison import COMPARED_WEEKS, SERVICES_CPU, TIME, Week, compare_sizes, compare_times, twin_is_due
+from drop_year.comparison import SEGMENTS, SERVICES_CPU, TIME, Week, compare, twin_is_due
 
-STEADY = [1.0] * COMPARED_WEEKS
-
-
-def drops(slowness, growth=STEADY):
-    """Half a second of each drop is spent in pauses, which do not depend on the machine."""
-    return [Week({TIME: 0.5 + slow * grown, SERVICES_CPU: slow * grown}, {}) for slow, grown in zip(slowness, growth)]
+WEEKS, TWIN_START, WARM_UP = 52, 33, 10
+BOTH_TIMES = [f"{TIME} (s)", f"{SERVICES_CPU} (s)"]
 
 
-def sizes(*memory_mib):
-    return [Week({}, {"Memory": size}) for size in memory_mib]
+def steady(_week):
+    return 1
 
 
-def grown(rows):
-    return [row.name for row in rows if row.has_grown()]
+def slow_at_the_end(week):
+    return 3 if week > 40 else 1
+
+
+def fast_at_the_end(week):
+    return 1 if week > 46 else 3
+
+
+def grown(slowness=steady, work=steady, memory=steady, segments=steady, twin_start=TWIN_START):
+    """`slowness` is a function of the year's week, and the others are functions of an installation's age in weeks.
+    Half a second of each drop is spent in pauses, which do not depend on the machine."""
+    def measured(week, age):
+        cpu_s = slowness(week) * work(age)
+        return Week({TIME: 0.5 + cpu_s, SERVICES_CPU: cpu_s, "Idle service": 0}, {"Memory": memory(age)}, segments(age))
+    year = [measured(week, week) for week in range(1, WEEKS + 1)]
+    twin = [measured(week, week - twin_start) for week in range(twin_start + 1, WEEKS + 1)]
+    return compare(year, twin, WARM_UP)
 
 
 class Comparison(unittest.TestCase):
-    def test_growth_is_the_same_at_any_speed(self):
-        for slowness in STEADY, [3.0] * COMPARED_WEEKS, [1, 1, 3, 3, 0.5, 2, 1, 3, 0.5]:
-            _, cpu = compare_times(drops(slowness), drops(slowness, [1.12] * COMPARED_WEEKS))
-            self.assertAlmostEqual(cpu.ratio, 1.12)
-            self.assertTrue(cpu.has_grown())
+    def test_the_machine_neither_causes_nor_hides_growth(self):
+        for slowness in steady, slow_at_the_end, fast_at_the_end:
+            self.assertEqual(grown(slowness), [])
+            self.assertEqual(grown(slowness, work=lambda age: 1.09 if age > 30 else 1), [])
+            self.assertIn(f"{SERVICES_CPU} (s)", grown(slowness, work=lambda age: 1.11 if age > 30 else 1))
 
     def test_one_disturbed_drop_is_no_growth(self):
-        self.assertEqual(grown(compare_times(drops(STEADY), drops(STEADY, [1, 1, 1, 1, 5, 1, 1, 1, 1]))), [])
+        self.assertEqual(grown(work=lambda age: 5 if age == 48 else 1), [])
 
     def test_growth_in_one_kind_of_drop(self):
-        self.assertEqual(grown(compare_times(drops(STEADY), drops(STEADY, [1, 1.6, 1] * 3))),
-                         [f"{TIME} (s)", f"{SERVICES_CPU} (s)"])
+        self.assertEqual(grown(work=lambda age: 1.6 if age > 30 and age % 3 == 0 else 1), BOTH_TIMES)
 
-    def test_sizes_are_the_largest_values(self):
-        self.assertEqual(grown(compare_sizes(sizes(90, 100, 90), sizes(109, 109, 109))), [])
-        self.assertEqual(grown(compare_sizes(sizes(90, 100, 90), sizes(90, 111, 90))), ["Memory (MiB)"])
+    def test_sizes_count_after_the_warm_up(self):
+        self.assertEqual(grown(memory=lambda age: min(age, 19)), [])
+        self.assertEqual(grown(memory=lambda age: 111 if age == 50 else 100), ["Memory (MiB)"])
+
+    def test_the_log_must_shrink_again(self):
+        self.assertEqual(grown(segments=lambda age: 4 if age == 50 else 1), [])
+        self.assertEqual(grown(segments=lambda age: 1 + age // 20), [SEGMENTS])
+
+    def test_a_twin_that_is_too_young_is_not_compared(self):
+        self.assertIsNone(grown(twin_start=TWIN_START + 3))
 
     def test_the_twin_starts_as_late_as_its_warm_up_allows(self):
-        for weeks, warm_up_weeks, start in (52, 10, 33), (52, 11, 30), (31, 10, 12), (4, None, 3):
+        for weeks, warm_up_weeks, start in (WEEKS, WARM_UP, TWIN_START), (52, 11, 30), (31, 10, 12), (4, None, 3):
             due = [week for week in range(1, weeks + 1) if twin_is_due(week, weeks, warm_up_weeks)]
             self.assertEqual(due[0], start)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(buffer=True)

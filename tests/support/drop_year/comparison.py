@@ -10,22 +10,21 @@ COMPARED_WEEKS = 3 * KINDS
 GROWTH_MAX = 1.10
 TIME = "Time of a drop"
 SERVICES_CPU = "CPU time of all services"
+SEGMENTS = "Fewest segments in use"
 
 
 class Week(NamedTuple):
     times_s: dict[str, float]
     sizes_mib: dict[str, float]
+    segments_in_use: int
 
 
 class Row(NamedTuple):
     name: str
     early: float
     late: float
-    ratio: float | None  # None if an early figure is too small to measure.
-    has_limit: bool
-
-    def has_grown(self) -> bool:
-        return self.has_limit and (self.ratio is None or self.ratio > GROWTH_MAX)
+    change: str
+    has_grown: bool
 
 
 def twin_is_due(weeks_done: int, year_weeks: int, warm_up_weeks: int | None) -> bool:
@@ -33,7 +32,8 @@ def twin_is_due(weeks_done: int, year_weeks: int, warm_up_weeks: int | None) -> 
     if weeks_done % KINDS != 0 or weeks_done == year_weeks:
         return False
     weeks_after_next_start = year_weeks - weeks_done - KINDS
-    return weeks_after_next_start < (warm_up_weeks or weeks_done) + COMPARED_WEEKS
+    warm_up_weeks_min = warm_up_weeks or weeks_done  # The year's own warm-up may not be over.
+    return weeks_after_next_start < warm_up_weeks_min + COMPARED_WEEKS
 
 
 def typical(values: Sequence[float]) -> float:
@@ -41,26 +41,45 @@ def typical(values: Sequence[float]) -> float:
     return statistics.mean(statistics.median(values[kind::KINDS]) for kind in range(KINDS))
 
 
-def compare_times(twins: Sequence[Week], lasts: Sequence[Week]) -> list[Row]:
+def compare_times(twin_weeks: Sequence[Week], late_weeks: Sequence[Week]) -> list[Row]:
     """Each drop is divided by the twin's drop that ran at the same moment."""
     rows = []
-    for name in lasts[0].times_s:
-        early, late = [week.times_s[name] for week in twins], [week.times_s[name] for week in lasts]
-        ratio = typical([old / young for young, old in zip(early, late, strict=True)]) if all(early) else None
-        rows.append(Row(f"{name} (s)", typical(early), typical(late), ratio, has_limit=name in (TIME, SERVICES_CPU)))
+    for name in late_weeks[0].times_s:
+        twin_s, year_s = [week.times_s[name] for week in twin_weeks], [week.times_s[name] for week in late_weeks]
+        if all(twin_s):  # An idle service uses too little to measure.
+            ratio = typical([year / twin for twin, year in zip(twin_s, year_s, strict=True)])
+            has_grown = name in (TIME, SERVICES_CPU) and ratio > GROWTH_MAX
+            rows.append(Row(f"{name} (s)", typical(twin_s), typical(year_s), f"{ratio - 1:+.0%}", has_grown))
     return rows
 
 
-def compare_sizes(firsts: Sequence[Week], lasts: Sequence[Week]) -> list[Row]:
+def compare_sizes(early_weeks: Sequence[Week], late_weeks: Sequence[Week]) -> list[Row]:
     rows = []
-    for name in lasts[0].sizes_mib:
-        early, late = max(week.sizes_mib[name] for week in firsts), max(week.sizes_mib[name] for week in lasts)
-        rows.append(Row(f"{name} (MiB)", early, late, late / early, has_limit=True))
-    return rows
+    for name in late_weeks[0].sizes_mib:
+        early, late = max(week.sizes_mib[name] for week in early_weeks), max(week.sizes_mib[name] for week in late_weeks)
+        rows.append(Row(f"{name} (MiB)", early, late, f"{late / early - 1:+.0%}", late > GROWTH_MAX * early))
+    early, late = min(week.segments_in_use for week in early_weeks), min(week.segments_in_use for week in late_weeks)
+    # The same entries can lie in one segment or across two.
+    return [*rows, Row(SEGMENTS, early, late, f"{late - early:+}", late > early + 1)]
+
+
+def drops_through(week: int) -> str:
+    return f"{week - COMPARED_WEEKS + 1} to {week}"
 
 
 def print_table(early_title: str, late_title: str, rows: Sequence[Row]) -> None:
     print(f"\n| | {early_title} | {late_title} | Change |\n|---|---|---|---|")
     for row in rows:
-        change = "" if row.ratio is None else f"{row.ratio - 1:+.0%}"
-        print(f"| {row.name} | {row.early:.2f} | {row.late:.2f} | {change} |")
+        print(f"| {row.name} | {round(row.early, 2)} | {round(row.late, 2)} | {row.change} |")
+
+
+def compare(weeks: Sequence[Week], twin_weeks: Sequence[Week], warm_up_weeks: int | None) -> list[str] | None:
+    """Prints the tables, and returns the names of the rows that exceed their limits. None: the run is too short."""
+    if warm_up_weeks is None or warm_up_weeks + COMPARED_WEEKS > min(len(twin_weeks), len(weeks) - COMPARED_WEEKS):
+        return None
+    late_weeks, late_title = weeks[-COMPARED_WEEKS:], f"Drops {drops_through(len(weeks))}"
+    times = compare_times(twin_weeks[-COMPARED_WEEKS:], late_weeks)
+    sizes = compare_sizes(weeks[warm_up_weeks:][:COMPARED_WEEKS], late_weeks)
+    print_table(f"The twin's drops {drops_through(len(twin_weeks))}", late_title, times)
+    print_table(f"Drops {drops_through(warm_up_weeks + COMPARED_WEEKS)}", late_title, sizes)
+    return [row.name for row in times + sizes if row.has_grown]

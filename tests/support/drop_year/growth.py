@@ -1,4 +1,4 @@
-"""Measures each week of a year without restarts, and reports what has grown."""
+"""Measures each week of a year without restarts."""
 import collections
 import contextlib
 import gc
@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterator
 
 import harness
-from drop_year.comparison import COMPARED_WEEKS, SERVICES_CPU, TIME, Week, compare_sizes, compare_times, print_table, twin_is_due
+from drop_year.comparison import SERVICES_CPU, TIME, Week, twin_is_due
 from drop_year.host import EVENTS_MAX, Host
 from drop_year.twin import Link
 from processes import children
@@ -19,7 +19,10 @@ sys.path.append(str(harness.ROOT / "tests/bench"))
 from peers import used_s  # noqa: E402
 
 MIB = 1 << 20
-SEGMENTS_MAX = 7  # What docs/operations/disks.md allows for spare and partly used segments alone.
+# With setup's options, the log keeps up to 10,000 writes of 4 KiB, 8 MiB of batches and 2 MiB of trailing entries.
+# They can touch five segments of 16 MiB, and two more are spares.
+SEGMENTS_MAX = 7
+USUAL_LOG_MIB = 4 * 16
 
 
 def resident_mib(pid: int) -> float:
@@ -40,16 +43,12 @@ def disk_without_segments_mib(folder: pathlib.Path) -> float:
     return blocks * 512 / MIB
 
 
-def last_drops(count: int) -> str:
-    return f"{count - COMPARED_WEEKS + 1} to {count}"
-
-
 class Growth:
     def __init__(self, host: Host) -> None:
         self.host = host
         self.link: Link | None = None
         self.weeks: list[Week] = []
-        self.twin_weeks: list[Week] = []
+        self.partner_weeks: list[Week] = []  # of the installation at the link's other end
         self.warm_up_weeks: int | None = None  # until the event ring has wrapped and the log has dropped its first segment
         self.busy_s: dict[str, float] = collections.defaultdict(float)
 
@@ -81,39 +80,23 @@ class Growth:
         for service in SERVICES:
             workers = children(pids[service]) if service != BACKUP else []
             sizes_mib[f"Memory of {service}"] = sum(map(resident_mib, [pids[service], *workers]))
-        sizes_mib["Disk of the node without its segments"] = disk_without_segments_mib(self.host.dir / "data")
+        sizes_mib["Disk of the node, with four segments"] = USUAL_LOG_MIB + disk_without_segments_mib(self.host.dir / "data")
         return sizes_mib
 
     def end_week(self, title: str) -> None:
-        week = Week(dict(self.busy_s), self._read_sizes())
+        segments = [path.name for path in (self.host.dir / "data/log").iterdir() if is_segment(path)]
+        week = Week(dict(self.busy_s), self._read_sizes(), sum(not name.startswith("spare-") for name in segments))
         self.weeks.append(week)
         self.busy_s.clear()
         gc.freeze()  # The clients' growing books must not slow down the load generator.
-        segments = [path.name for path in (self.host.dir / "data/log").iterdir() if is_segment(path)]
         figures = " ".join(f"{value:.2f}" for value in (*week.times_s.values(), *week.sizes_mib.values()))
-        spares = sum(name.startswith("spare-") for name in segments)
-        print(f"{title}: {figures}; {len(segments)} segments, {spares} of them spare", flush=True)
+        print(f"{title}: {figures}; {week.segments_in_use} of {len(segments)} segments in use", flush=True)
         assert len(segments) <= SEGMENTS_MAX, f"the log has grown: {sorted(segments)}"
         if self.warm_up_weeks is None and self._has_wrapped():
             self.warm_up_weeks = len(self.weeks)
         if self.link:
-            self.twin_weeks.append(self.link.meet(week))
+            self.partner_weeks.append(self.link.meet(week))
 
     def _has_wrapped(self) -> bool:
         first_log_file = self.host.dir / "data/log/0000000000000001.wal"
         return self.host.ctl_json("persist", "status")["events_next"] > EVENTS_MAX and not first_log_file.exists()
-
-    def report(self) -> bool:
-        """Prints the comparison. Returns False if something has grown by more than a tenth."""
-        count, start = COMPARED_WEEKS, self.warm_up_weeks
-        if start is None or start + 2 * count > len(self.weeks) or start + count > len(self.twin_weeks):
-            print("No comparison: too few drops came after the event ring and the log had wrapped.")
-            return True
-        lasts, late_title = self.weeks[-count:], f"Drops {last_drops(len(self.weeks))}"
-        times = compare_times(self.twin_weeks[-count:], lasts)
-        sizes = compare_sizes(self.weeks[start:][:count], lasts)
-        print_table(f"The twin's drops {last_drops(len(self.twin_weeks))}", late_title, times)
-        print_table(f"Drops {last_drops(start + count)}", late_title, sizes)
-        grown = [row.name for row in times + sizes if row.has_grown()]
-        print(f"\nGrown by more than a tenth: {', '.join(grown) or 'nothing'}")
-        return not grown

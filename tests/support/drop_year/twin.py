@@ -31,10 +31,7 @@ def started_twin(run: Callable[..., None], *arguments: Any) -> Iterator[Link]:
     theirs.close()
     try:
         yield Link(ours)
-    except BaseException:
-        process.terminate()
-        raise
     finally:
+        ours.close()  # A twin that still runs fails at its next meeting. A signal could interrupt its cleanup.
         process.join()
-        ours.close()
     assert process.exitcode == 0, f"the twin exited with status {process.exitcode}"
