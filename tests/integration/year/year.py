@@ -21,7 +21,7 @@ from drop_year.books import Books
 from drop_year.callers import Callers, Mailbox
 from drop_year.chores import Chores
 from drop_year.clocks import DAY_S, WEEK_S, Clock, RealClock, ShiftedClock, enter_shifted_time
-from drop_year.comparison import compare
+from drop_year.comparison import YEAR_WEEKS, report
 from drop_year.drops import Drops
 from drop_year.growth import Growth
 from drop_year.host import Host
@@ -30,7 +30,7 @@ from private_pg import PrivatePostgres
 from processes import wait
 from skips import require_postgres
 
-WEEKS_MIN, WEEKS_DEFAULT = 4, 52
+WEEKS_MIN = 4
 EXPECTED = {"turn in a line", "turn in a draw", "verified draw", "late payment (paid)", "late payment (refund_due)",
             "change of size", "exchange for something cheaper", "hand-over", "partial refund", "return", "chargeback",
             "won dispute", "erasure", "removed strike"}
@@ -156,7 +156,7 @@ class Year:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=lambda text: pathlib.Path(text).resolve())
-    parser.add_argument("--weeks", type=int, default=WEEKS_DEFAULT, help=f"at least {WEEKS_MIN}")
+    parser.add_argument("--weeks", type=int, default=YEAR_WEEKS, help=f"at least {WEEKS_MIN}")
     parser.add_argument("--buyers", type=int, default=3000, help="in each drop")
     parser.add_argument("--no-restarts", action="store_true", help="run in real time, and measure what grows")
     parser.add_argument("--hour", type=float, default=5, metavar="SECONDS",
@@ -188,16 +188,6 @@ def run_twin(link: Link, options: argparse.Namespace, weeks: int) -> None:
             twin.run_week(week, "the twin's week")
 
 
-def report(growth: Growth) -> bool:
-    """Returns whether the run has passed. Only a run of less than a year can pass without a comparison."""
-    grown = compare(growth.weeks, growth.partner_weeks, growth.warm_up_weeks)
-    if grown is None:
-        print("No comparison: too few drops came after the event ring and the log had wrapped. Raise --weeks or --buyers.")
-        return len(growth.weeks) < WEEKS_DEFAULT
-    print(f"\nGrown beyond the limit: {', '.join(grown) or 'nothing'}")
-    return not grown
-
-
 def main() -> None:
     options = parse_options()
     require_postgres()
@@ -213,7 +203,7 @@ def main() -> None:
             if year.growth and year.growth.needs_twin(options.weeks):
                 year.growth.link = stack.enter_context(started_twin(run_twin, options, options.weeks - week))
         year.close()
-    if year.growth and not report(year.growth):
+    if year.growth and not report(year.growth.weeks, year.growth.partner_weeks, year.growth.warm_up_weeks):
         sys.exit(1)
 
 

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from drop_year.drops import ALLOCATIONS
 
+YEAR_WEEKS = 52
 KINDS = len(ALLOCATIONS)
 COMPARED_WEEKS = 3 * KINDS
 GROWTH_MAX = 1.10
@@ -29,7 +30,7 @@ class Row(NamedTuple):
 
 def twin_is_due(weeks_done: int, year_weeks: int, warm_up_weeks: int | None) -> bool:
     """The twin starts when the year begins with the first kind of drop again, and as late as its warm-up allows."""
-    if weeks_done % KINDS != 0 or weeks_done == year_weeks:
+    if weeks_done % KINDS != 0:
         return False
     weeks_after_next_start = year_weeks - weeks_done - KINDS
     warm_up_weeks_min = warm_up_weeks or weeks_done  # The year's own warm-up may not be over.
@@ -37,7 +38,7 @@ def twin_is_due(weeks_done: int, year_weeks: int, warm_up_weeks: int | None) -> 
 
 
 def typical(values: Sequence[float]) -> float:
-    """The mean of each kind's median. One disturbed drop does not count, but growth in a single kind does."""
+    """The mean of each kind's median. One disturbed drop does not count, and growth in a single kind counts by a third."""
     return statistics.mean(statistics.median(values[kind::KINDS]) for kind in range(KINDS))
 
 
@@ -46,9 +47,10 @@ def compare_times(twin_weeks: Sequence[Week], late_weeks: Sequence[Week]) -> lis
     rows = []
     for name in late_weeks[0].times_s:
         twin_s, year_s = [week.times_s[name] for week in twin_weeks], [week.times_s[name] for week in late_weeks]
-        if all(twin_s):  # An idle service uses too little to measure.
+        has_limit = name in (TIME, SERVICES_CPU)
+        if has_limit or all(twin_s):  # An idle service uses too little to measure.
             ratio = typical([year / twin for twin, year in zip(twin_s, year_s, strict=True)])
-            has_grown = name in (TIME, SERVICES_CPU) and ratio > GROWTH_MAX
+            has_grown = has_limit and ratio > GROWTH_MAX
             rows.append(Row(f"{name} (s)", typical(twin_s), typical(year_s), f"{ratio - 1:+.0%}", has_grown))
     return rows
 
@@ -83,3 +85,13 @@ def compare(weeks: Sequence[Week], twin_weeks: Sequence[Week], warm_up_weeks: in
     print_table(f"The twin's drops {drops_through(len(twin_weeks))}", late_title, times)
     print_table(f"Drops {drops_through(warm_up_weeks + COMPARED_WEEKS)}", late_title, sizes)
     return [row.name for row in times + sizes if row.has_grown]
+
+
+def report(weeks: Sequence[Week], twin_weeks: Sequence[Week], warm_up_weeks: int | None) -> bool:
+    """Returns whether the run has passed. Only a run of less than a year can pass without a comparison."""
+    grown = compare(weeks, twin_weeks, warm_up_weeks)
+    if grown is None:
+        print("No comparison: too few drops came after the event ring and the log had wrapped. Raise --weeks or --buyers.")
+        return len(weeks) < YEAR_WEEKS
+    print(f"\nGrown beyond the limit: {', '.join(grown) or 'nothing'}")
+    return not grown

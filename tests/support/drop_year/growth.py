@@ -22,7 +22,7 @@ MIB = 1 << 20
 # With setup's options, the log keeps up to 10,000 writes of 4 KiB, 8 MiB of batches and 2 MiB of trailing entries.
 # They can touch five segments of 16 MiB, and two more are spares.
 SEGMENTS_MAX = 7
-USUAL_LOG_MIB = 4 * 16
+USUAL_LOG_MIB = 4 * 16  # The limit of disk use is a share of the whole directory.
 
 
 def resident_mib(pid: int) -> float:
