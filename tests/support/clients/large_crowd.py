@@ -6,9 +6,14 @@ LARGE_CROWD = 6100  # 6,000, and some more because users can share a hash
 BATCH = 10
 
 
+def interval_ms(status: dict) -> int:
+    """The part of the wait that follows from the size of the crowd, without the random delay."""
+    return round((unix_time(status["watch"]["until"]) - unix_time(status["time"])) * 1000)
+
+
 def refresh_ms(status: dict) -> int:
     """How long the gateway lets the page with this status wait."""
-    return round((unix_time(status["watch"]["until"]) - unix_time(status["time"])) * 1000) + int(status["watch"]["delay_ms"])
+    return interval_ms(status) + int(status["watch"]["delay_ms"])
 
 
 def gather_crowd(stage: Stage) -> None:
@@ -21,6 +26,6 @@ def gather_crowd(stage: Stage) -> None:
             users = [stage.authorization(f"user:crowd-{first + number}") for number in range(BATCH)]
             wire.send(b"".join(stage.request_bytes("GET", "/v1/sales/crowd/me", None, user) for user in users))
             answers = [wire.read() for _ in users]
-            if first >= LARGE_CROWD and refresh_ms(answers[-1].json) >= 300000:
+            if first >= LARGE_CROWD and interval_ms(answers[-1].json) >= 300000:
                 return
     raise AssertionError(f"the gateway does not treat the crowd as large: {answers[-1].body!r}")
