@@ -26,8 +26,10 @@ EXCHANGED = {"amount": 0, "goods_amount": 24900, "paid_with": "0000009Y40003", "
              "extras": [{"label": "Exchange credit", "amount": -24900}]}
 
 
-def opening_day(answer):
-    return datetime.datetime.fromisoformat(answer["sale"]["opens_at"]).astimezone().strftime("Opens on %A %-d %B")
+def opening_text(answer):
+    """The page names the day unless it is today. Just before midnight, even an opening within a minute is not."""
+    now, opens = (datetime.datetime.fromisoformat(time).astimezone() for time in (answer["time"], answer["sale"]["opens_at"]))
+    return "Opens at" if opens.date() == now.date() else opens.strftime("Opens on %A %-d %B")
 
 
 # The buyer's state, what else is different in the answer, and what the page must say: headline, and a part of the rest
@@ -64,7 +66,7 @@ TRUTHS = (
     ("line", {"entry": {"people_ahead": 0, "outlook": "unlikely", "quantity": 1, "units_left": None}},
      "You are in line", "If one is returned"),
     ("line", {"entry": {"wait_ms": {"from": 900000, "to": 14400000}}}, "You are in line", "15 minutes–4 hours"),
-    ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", opening_day),
+    ("soon", {"sale": {"eligibility_required": False}}, "The sale opens in", opening_text),
     ("soon", {"sale": {**DRAW, "opens_at": -1}, "entry": None, "until": "2000-01-01T00:00:00Z"}, "Entries are closed",
      "What is left after it is shown here"),
     ("open", {"sale": SIZES}, "The sale is open", "Choose one first"),
@@ -117,8 +119,8 @@ NOT_SAID = (  # what would contradict the rest of the page
 NO_RIGHT = {"sale": {"open_to_all_at": 47}}
 # The same, and which steps are ticked, and what the button says.
 DONE = (
-    ("waiting", NO_RIGHT, [], "Opens at"),
-    ("waiting", {**NO_RIGHT, "eligibility": {"granted": True}}, ["Right to buy"], "Opens at"),
+    ("waiting", NO_RIGHT, [], opening_text),
+    ("waiting", {**NO_RIGHT, "eligibility": {"granted": True}}, ["Right to buy"], opening_text),
     ("open", {"sale": {"open_to_all_at": -47}}, ["Start"], "Buy for"),
     ("open", {"eligibility": {"granted": True}}, ["Right to buy", "Start"], "Buy for"),
     ("draw", {"sale": DRAW}, ["Enter"], ""),
@@ -210,7 +212,9 @@ def test_what_is_done_and_can_be_done(cluster, driver, shop):
     wrong = []
     with prepared_page(cluster, driver) as show:
         for state, changes, done, button in DONE:
-            buyer = show(changed(state, changes))
+            answer = changed(state, changes)
+            button = button(answer) if callable(button) else button
+            buyer = show(answer)
             ticked = buyer.run("return [...e.shadowRoot.querySelectorAll('.steps .done')].map(step => step.lastChild.data)")
             said = buyer.text(".act .main")
             if ticked != done or not said.startswith(button) or bool(said) != bool(button):
