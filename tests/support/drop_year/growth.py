@@ -30,6 +30,16 @@ def resident_mib(pid: int) -> float:
     return int(re.findall(r"^VmRSS:\s*(\d+)", status, re.MULTILINE)[0]) / 1024
 
 
+def postgres_cpu_s(postmaster: int) -> dict[int, float]:
+    """The CPU time of each of PostgreSQL's running processes, except for the workers of autovacuum."""
+    cpu_s = {}
+    for pid in children(postmaster):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if b"autovacuum worker" not in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
+                cpu_s[pid] = used_s(pid)
+    return cpu_s
+
+
 def is_segment(path: pathlib.Path) -> bool:
     """A file of the log: in use, spare, or a spare that is being written."""
     return re.fullmatch(r"(spare-)?[0-9a-f]{16}\.(wal|tmp)", path.name) is not None
@@ -59,21 +69,26 @@ class Growth:
         if self.link:
             self.link.meet()
 
-    def _read_clocks(self) -> dict[str, float]:
-        """The backup's work follows its own timer and not the drops, so it is left out."""
-        services = {f"CPU time of {name}": used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
-        return {TIME: time.monotonic(), SERVICES_CPU: sum(services.values()), **services,
-                "CPU time of the load generator": time.process_time()}
+    def _read_cpu_s(self) -> dict[tuple[str, int], float]:
+        """By service and process. The backup and autovacuum follow their own timers and not the drops, so they are left out."""
+        services = {(name, pid): used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
+        return services | {("PostgreSQL", pid): seconds for pid, seconds in postgres_cpu_s(self.host.postmaster_pid()).items()}
 
     @contextlib.contextmanager
     def busy(self) -> Iterator[None]:
         """Counts as the drop's time, until its events are delivered."""
         self.meet()
-        begun = self._read_clocks()
+        cpu_before_s = self._read_cpu_s()
+        begun_s, generator_before_s = time.monotonic(), time.process_time()
         yield
         self.host.wait_delivered()
-        for name, seconds in self._read_clocks().items():
-            self.busy_s[name] += seconds - begun[name]
+        self.busy_s[TIME] += time.monotonic() - begun_s
+        generator_s = time.process_time() - generator_before_s
+        for (name, pid), total_s in self._read_cpu_s().items():
+            drop_s = total_s - cpu_before_s.get((name, pid), 0)
+            self.busy_s[SERVICES_CPU] += drop_s
+            self.busy_s[f"CPU time of {name}"] += drop_s
+        self.busy_s["CPU time of the load generator"] += generator_s
 
     def _read_sizes(self) -> dict[str, float]:
         pids, sizes_mib = self.host.pids(), {}

@@ -75,8 +75,10 @@ class Host(Holdfastctl):
 
     def pids(self) -> dict[str, int]:
         assert self.serve
-        postmaster = pathlib.Path(self.postgres.dir, "data/postmaster.pid").read_text(encoding="ascii").split()[0]
-        return {**{service: self.serve.pid(service) for service in SERVICES}, "PostgreSQL": int(postmaster)}
+        return {service: self.serve.pid(service) for service in SERVICES}
+
+    def postmaster_pid(self) -> int:
+        return int(pathlib.Path(self.postgres.dir, "data/postmaster.pid").read_text(encoding="ascii").split()[0])
 
     def usage(self) -> dict[str, int]:
         """How much of each limit of the cluster is in use."""
