@@ -27,7 +27,7 @@ EXCHANGED = {"amount": 0, "goods_amount": 24900, "paid_with": "0000009Y40003", "
 
 
 def opening_text(answer):
-    """The page names the day unless it is today. Just before midnight, even an opening within a minute is not."""
+    """The page names the day unless it is today. Just before midnight, an opening in 47 seconds is tomorrow."""
     now, opens = (datetime.datetime.fromisoformat(time).astimezone() for time in (answer["time"], answer["sale"]["opens_at"]))
     return "Opens at" if opens.date() == now.date() else opens.strftime("Opens on %A %-d %B")
 

@@ -23,7 +23,7 @@ from drop_year.chores import Chores
 from drop_year.clocks import DAY_S, WEEK_S, Clock, RealClock, ShiftedClock, enter_shifted_time
 from drop_year.comparison import YEAR_WEEKS, report
 from drop_year.drops import Drops
-from drop_year.growth import Growth
+from drop_year.growth import POSTGRES_SETTINGS, Growth
 from drop_year.host import Host
 from drop_year.twin import Link, started_twin
 from private_pg import PrivatePostgres
@@ -174,7 +174,8 @@ def installed(options: argparse.Namespace, clock_folder: pathlib.Path | None = N
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-year-", dir="/var/tmp")))
         stack.enter_context(contextlib.chdir(folder))
         webhook = stack.enter_context(WebhookServer())
-        host = stack.enter_context(Host(options.build, folder, stack.enter_context(PrivatePostgres())))
+        postgres = stack.enter_context(PrivatePostgres(*POSTGRES_SETTINGS) if options.no_restarts else PrivatePostgres())
+        host = stack.enter_context(Host(options.build, folder, postgres))
         yield Year(host, ShiftedClock(clock_folder, host) if clock_folder else RealClock(options.hour), webhook, options)
         host.stop()
 

@@ -23,6 +23,7 @@ MIB = 1 << 20
 # They can touch five segments of 16 MiB, and two more are spares.
 SEGMENTS_MAX = 7
 USUAL_LOG_MIB = 4 * 16  # The limit of disk use is a share of the whole directory.
+POSTGRES_SETTINGS = ("max_parallel_workers=0",)  # They end with their query, so postgres_cpu_s would miss them.
 
 
 def resident_mib(pid: int) -> float:
@@ -70,7 +71,7 @@ class Growth:
             self.link.meet()
 
     def _read_cpu_s(self) -> dict[tuple[str, int], float]:
-        """By service and process. The backup and autovacuum follow their own timers and not the drops, so they are left out."""
+        """By service and process. The backup service and autovacuum follow their own timers, so they are left out."""
         services = {(name, pid): used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
         return services | {("PostgreSQL", pid): seconds for pid, seconds in postgres_cpu_s(self.host.postmaster_pid()).items()}
 
