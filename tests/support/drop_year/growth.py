@@ -23,22 +23,15 @@ MIB = 1 << 20
 # They can touch five segments of 16 MiB, and two more are spares.
 SEGMENTS_MAX = 7
 USUAL_LOG_MIB = 4 * 16  # The limit of disk use is a share of the whole directory.
-POSTGRES_SETTINGS = ("max_parallel_workers=0",)  # They end with their query, so postgres_cpu_s would miss them.
+POSTGRES_SETTINGS = ("max_parallel_workers=0",)  # They end with their query, so their CPU time would be missed.
+# The backup's dump connects as holdfastctl, and the test as psql.
+POSTGRES_PIDS = """SELECT pid FROM pg_stat_activity
+                   WHERE backend_type <> 'autovacuum worker' AND application_name NOT IN ('holdfastctl', 'psql')"""
 
 
 def resident_mib(pid: int) -> float:
     status = pathlib.Path(f"/proc/{pid}/status").read_text(encoding="utf-8")
     return int(re.findall(r"^VmRSS:\s*(\d+)", status, re.MULTILINE)[0]) / 1024
-
-
-def postgres_cpu_s(postmaster: int) -> dict[int, float]:
-    """The CPU time of each of PostgreSQL's running processes, except for the workers of autovacuum."""
-    cpu_s = {}
-    for pid in children(postmaster):
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            if b"autovacuum worker" not in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
-                cpu_s[pid] = used_s(pid)
-    return cpu_s
 
 
 def is_segment(path: pathlib.Path) -> bool:
@@ -71,9 +64,12 @@ class Growth:
             self.link.meet()
 
     def _read_cpu_s(self) -> dict[tuple[str, int], float]:
-        """By service and process. The backup service and autovacuum follow their own timers, so they are left out."""
-        services = {(name, pid): used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
-        return services | {("PostgreSQL", pid): seconds for pid, seconds in postgres_cpu_s(self.host.postmaster_pid()).items()}
+        """By service and process. The backup and autovacuum follow their own timers and not the drops, so they are left out."""
+        cpu_s = {(name, pid): used_s(pid) for name, pid in self.host.pids().items() if name != BACKUP}
+        for [pid] in self.host.sql(POSTGRES_PIDS):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                cpu_s["PostgreSQL", int(pid)] = used_s(int(pid))
+        return cpu_s
 
     @contextlib.contextmanager
     def busy(self) -> Iterator[None]:

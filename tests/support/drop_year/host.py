@@ -77,9 +77,6 @@ class Host(Holdfastctl):
         assert self.serve
         return {service: self.serve.pid(service) for service in SERVICES}
 
-    def postmaster_pid(self) -> int:
-        return int(pathlib.Path(self.postgres.dir, "data/postmaster.pid").read_text(encoding="ascii").split()[0])
-
     def usage(self) -> dict[str, int]:
         """How much of each limit of the cluster is in use."""
         return {limit["name"]: limit["used"] for limit in self.ctl_json("status", status=None)["limits"]}
