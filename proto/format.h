@@ -1,16 +1,16 @@
 /* format: the one number that says what the nodes of a cluster may send each other and write down.
  *
- * Every container has a version of its own (link, log segment, batch, checkpoint, snapshot,
- * identity: docs/internals/design/engine.md lists them). The format bundles what all members
- * must understand alike: kinds of commands and their meaning, record types, kinds of Raft
- * messages, layout of the state. A program reads FORMAT_OLDEST to FORMAT_NEWEST; it may propose,
- * and send to other nodes, only what belongs to the format in force, which stands in the
- * replicated state (engine_format) and is raised only when every member can read the new one. So
- * a new format is read one release before it is written, and a node can go back to the release
- * before as long as the format was not raised.
+ * Every container has a version of its own (link, log segment, batch, checkpoint, snapshot, identity:
+ * docs/internals/design/engine.md lists them). The format bundles what all members must understand alike: kinds of commands
+ * and their meaning, record types, kinds of Raft messages, layout of the state. The format in force is part of the replicated
+ * state (engine_format).
  *
- * A member that cannot read the format in force is refused by the others when they connect
- * (raft/transport.h), and refuses its own data when it starts. */
+ * The engine reads and replays FORMAT_OLDEST to FORMAT_NEWEST. A cluster serves requests only from FORMAT_SERVED on: its leader
+ * first raises older data to that format (server/group/beginning.h). A later format is put in force only when every member can
+ * read it (server/group/format_raise.h), so a node can return to the previous release until then.
+ *
+ * A member that cannot read the format in force is refused by the others when they connect (raft/transport.h), and refuses its
+ * own data when it starts. */
 #ifndef PROTO_FORMAT_H
 #define PROTO_FORMAT_H
 
@@ -19,11 +19,12 @@
 
 #define FORMAT_INITIAL 1u /* what COMMAND_INIT makes, on every program for ever */
 #define FORMAT_OLDEST  1u /* this program reads these, both included */
-#define FORMAT_NEWEST  9u
+#define FORMAT_NEWEST  10u
+#define FORMAT_SERVED  9u /* the oldest format in which a cluster serves: that of release 0.7.0 */
 /* The newest format whose layout is final. A later one, up to FORMAT_NEWEST, is still in the making:
  * tests put it in force, but the release may read its data differently or not at all. */
 #define FORMAT_RELEASED 9u
-_Static_assert(FORMAT_OLDEST <= FORMAT_RELEASED && FORMAT_RELEASED <= FORMAT_NEWEST, "a range");
+_Static_assert(FORMAT_SERVED <= FORMAT_RELEASED && FORMAT_RELEASED <= FORMAT_NEWEST, "a range");
 _Static_assert(FORMAT_OLDEST == FORMAT_INITIAL,
                "a program that drops format 1 must know what a new cluster begins with");
 

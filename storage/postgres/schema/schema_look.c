@@ -12,7 +12,7 @@
 
 static const uint32_t needed[] = {
     [1] = 0, /* a cluster can begin before its database: events wait in memory */
-    [2] = 29, [3] = 30, [4] = 31, [5] = 32, [6] = 33, [7] = 34, [8] = 36, [9] = 37,
+    [2] = 29, [3] = 30, [4] = 31, [5] = 32, [6] = 33, [7] = 34, [8] = 36, [9] = 37, [10] = 37,
 };
 _Static_assert(ARRAY_COUNT(needed) == FORMAT_NEWEST + 1, "one row for each format");
 

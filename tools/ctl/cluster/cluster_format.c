@@ -102,6 +102,7 @@ static const char *const warnings[][WARNINGS_MAX] = {
            "again, so that the cluster records it",
            "every sold unit counts as on hand: before you count with --on-hand, run 'holdfastctl "
            "order ship --paid-before TIME'"},
+    [10] = {NULL},
 };
 _Static_assert(ARRAY_COUNT(warnings) == FORMAT_NEWEST + 1, "one row for each format");
 
