@@ -3,6 +3,11 @@
 #ifndef STORAGE_SCHEMA_VERSION_H
 #define STORAGE_SCHEMA_VERSION_H
 
+/* Programs use no schema before this version. A newer one is fine, because migrations only add. */
+constexpr unsigned SCHEMA_SERVED = 37;
+/* The table that came with it. A role that may not read holdfast.schema_migrations looks for this table instead. */
+#define SCHEMA_SERVED_TABLE "holdfast.shipments"
+
 enum schema_version {
     SCHEMA_OLDEST = 4,
     SCHEMA_STOCK_CHANGES = 6,

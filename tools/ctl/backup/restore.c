@@ -224,7 +224,7 @@ static enum ctl_exit restore_folder(struct ctl *ctl, const struct backup_folder 
     if (point.shards == 0) {
         postgres = "not used";
     } else if (servers->known.count > 0) {
-        rv = servers_connect(ctl, CONNECT_WRITE, SERVERS_HOLD_ANY, servers);
+        rv = servers_connect_any_schema(ctl, CONNECT_WRITE, SERVERS_HOLD_ANY, servers);
         rv = rv == CTL_OK ? restore_database(ctl, servers, &point, &postgres) : rv;
     } else if (!ctl_given(ctl, "no-postgres")) {
         ctl_say("warning: PostgreSQL was not restored. If the database was lost, repeat the "

@@ -152,10 +152,10 @@ enum run_result run_dump(const struct run_jobs *jobs)
     struct ctl_servers *servers = &jobs->options->servers;
     run_prune_unfinished(jobs->log->folder);
     wait_for_new_cluster(jobs);
-    bool ok =
-        !run_log_has_two_histories(jobs->log) &&
-        servers_connect(jobs->log->ctl, CONNECT_READ, SERVERS_HOLD_SHARDS, servers) == CTL_OK &&
-        is_own_database(jobs->log->folder, servers->connections[0]);
+    bool ok = !run_log_has_two_histories(jobs->log) &&
+              servers_connect_any_schema(jobs->log->ctl, CONNECT_READ, SERVERS_HOLD_SHARDS,
+                                         servers) == CTL_OK &&
+              is_own_database(jobs->log->folder, servers->connections[0]);
     for (size_t i = 0; ok && i < servers->known.count; i++) {
         ok = dump_server(jobs, servers->known.items[i].name, servers->connections[i]);
     }

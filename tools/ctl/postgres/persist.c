@@ -280,7 +280,7 @@ void migrations_prepare(struct ctl *ctl, struct ctl_servers *s, const char *clus
     if (s->known.count == 0) {
         return;
     }
-    enum ctl_exit rv = servers_connect(ctl, CONNECT_READ, SERVERS_HOLD_ANY, s);
+    enum ctl_exit rv = servers_connect_any_schema(ctl, CONNECT_READ, SERVERS_HOLD_ANY, s);
     for (size_t i = 0; i < s->known.count && rv == CTL_OK; i++) {
         servers_read_cluster(s->connections[i], writer);
         if (writer[0] != '\0' && strcmp(writer, cluster) != 0) {

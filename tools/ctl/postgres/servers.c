@@ -1,10 +1,12 @@
 #include "tools/ctl/postgres/servers.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "proto/limits.h"
+#include "storage/postgres/schema/schema_version.h"
 #include "tools/ctl/core/host_config.h"
 
 #define FILE_HINT                                                                                  \
@@ -120,6 +122,36 @@ static bool are_mixed(const struct ctl_servers *s)
     return false;
 }
 
+/* False also if the query fails: the command's own statements then explain why. */
+static bool is_unmigrated(PGconn *c)
+{
+    char version[16];
+    if (postgres_value(c,
+                       "SELECT FROM pg_class WHERE oid = to_regclass('holdfast.schema_migrations')"
+                       " AND has_table_privilege(oid, 'SELECT')",
+                       nullptr, nullptr, 0) != 1) {
+        return postgres_value(c, "SELECT WHERE to_regclass($1) IS NULL", SCHEMA_SERVED_TABLE,
+                              nullptr, 0) == 1;
+    }
+    return postgres_value(c, "SELECT max(version) FROM holdfast.schema_migrations", nullptr,
+                          version, sizeof version) == 1 &&
+           strtoul(version, nullptr, 10) < SCHEMA_SERVED;
+}
+
+enum ctl_exit servers_check_schema(const struct ctl_servers *s)
+{
+    for (size_t i = 0; i < s->known.count; i++) {
+        if (is_unmigrated(s->connections[i])) {
+            ctl_say("the database on the PostgreSQL server '%s' is not migrated to schema version "
+                    "%u; nothing was changed",
+                    s->known.items[i].name, SCHEMA_SERVED);
+            ctl_hint("holdfastctl migrate up, then the same command again");
+            return CTL_REFUSED;
+        }
+    }
+    return CTL_OK;
+}
+
 static enum ctl_exit connect_each(struct ctl *ctl, enum connect_purpose purpose,
                                   struct ctl_servers *s)
 {
@@ -164,7 +196,11 @@ enum ctl_exit servers_connect_some(struct ctl *ctl, struct ctl_servers *s)
         return CTL_UNREACHABLE;
     }
     (void)are_mixed(s); /* reading does no harm */
-    return CTL_OK;
+    enum ctl_exit rv = servers_check_schema(s);
+    if (rv != CTL_OK) {
+        servers_release(s);
+    }
+    return rv;
 }
 
 /* ---- whether these are all ---- */
@@ -178,7 +214,7 @@ struct shards_held {
 
 static enum ctl_exit read_held(struct ctl *ctl, PGconn *c, struct shards_held *h)
 {
-    /* A schema of before shards could move has no such table. */
+    /* The backup service also dumps a schema that is too old to have holdfast.moved_shards. */
     static const struct postgres_statement lying = {
         .sql = "SELECT c.shards, w.shard, to_regclass('holdfast.moved_shards') IS NOT NULL AS moved"
                " FROM holdfast.cluster c LEFT JOIN holdfast.watermark w ON w.shard < c.shards"};
@@ -289,10 +325,13 @@ static enum ctl_exit check_complete(struct ctl *ctl, struct ctl_servers *s, bool
     return rv;
 }
 
-enum ctl_exit servers_connect(struct ctl *ctl, enum connect_purpose purpose, enum servers_hold hold,
-                              struct ctl_servers *s)
+static enum ctl_exit connect_all(struct ctl *ctl, enum connect_purpose purpose,
+                                 enum servers_hold hold, bool needs_schema, struct ctl_servers *s)
 {
     enum ctl_exit rv = connect_each(ctl, purpose, s);
+    if (rv == CTL_OK && needs_schema) {
+        rv = servers_check_schema(s);
+    }
     if (rv == CTL_OK && hold != SERVERS_HOLD_ANY && !s->single) {
         rv = check_complete(ctl, s, hold == SERVERS_HOLD_ROWS, "nothing was changed");
     }
@@ -300,6 +339,18 @@ enum ctl_exit servers_connect(struct ctl *ctl, enum connect_purpose purpose, enu
         servers_release(s);
     }
     return rv;
+}
+
+enum ctl_exit servers_connect(struct ctl *ctl, enum connect_purpose purpose, enum servers_hold hold,
+                              struct ctl_servers *s)
+{
+    return connect_all(ctl, purpose, hold, true, s);
+}
+
+enum ctl_exit servers_connect_any_schema(struct ctl *ctl, enum connect_purpose purpose,
+                                         enum servers_hold hold, struct ctl_servers *s)
+{
+    return connect_all(ctl, purpose, hold, false, s);
 }
 
 enum ctl_exit servers_check_all(struct ctl *ctl, struct ctl_servers *s)

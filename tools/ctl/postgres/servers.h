@@ -29,14 +29,19 @@ enum servers_hold {
     SERVERS_HOLD_ROWS, /* all rows of what each has, such as sinks: a shard may be on its way between them */
     SERVERS_HOLD_SHARDS, /* every shard of the cluster: the answer is about all orders */
 };
-/* Connects to each. After a failure, which names the server, none is left. Refuses servers of different clusters, and
- * those that hold too little; a database that no node has written to yet is fine. */
+/* Connects to each. After a failure, which names the server, none is left. Refuses servers of different clusters, those
+ * that are not migrated, and those that hold too little; a database that no node has written to yet is fine. */
 enum ctl_exit servers_connect(struct ctl *ctl, enum connect_purpose purpose, enum servers_hold hold,
                               struct ctl_servers *s);
-/* The last of that, for SERVERS_HOLD_SHARDS: for those who connected before. */
+/* The same, but the databases may have an older schema or none: for those who dump, load or migrate them. */
+enum ctl_exit servers_connect_any_schema(struct ctl *ctl, enum connect_purpose purpose,
+                                         enum servers_hold hold, struct ctl_servers *s);
+/* Refuses, and advises `migrate up`, if a connected server has a schema before SCHEMA_SERVED. */
+enum ctl_exit servers_check_schema(const struct ctl_servers *s);
+/* The last check of servers_connect, for SERVERS_HOLD_SHARDS: for those who connected before. */
 enum ctl_exit servers_check_all(struct ctl *ctl, struct ctl_servers *s);
 /* Connects to those that answer, to read. The others are named, and leave `known` for `away`. CTL_UNREACHABLE: none
- * answers, and none is left. */
+ * answers. CTL_REFUSED: one is not migrated. After a failure none is left. */
 enum ctl_exit servers_connect_some(struct ctl *ctl, struct ctl_servers *s);
 /* After servers_connect_some: *rows are those that the statement gives on each server, with "server", the caller's to
  * release. What it `wanted` must be on one of them. Says so when there are servers that nobody named. */

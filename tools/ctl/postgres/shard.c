@@ -35,7 +35,6 @@ static enum ctl_exit list_server(const struct ctl_servers *s, size_t i, json_t *
     if (PQresultStatus(r) != PGRES_TUPLES_OK) {
         ctl_say("PostgreSQL server '%s': %s", s->known.items[i].name,
                 postgres_error(s->connections[i]));
-        ctl_hint("holdfastctl migrate up");
         PQclear(r);
         return CTL_FAILURE;
     }
@@ -143,6 +142,17 @@ enum ctl_exit shards_list(struct ctl *ctl)
 }
 
 /* ---- move ---- */
+
+static bool has_unfinished_move(const struct ctl_servers *s)
+{
+    for (size_t i = 0; i < s->known.count; i++) {
+        if (postgres_value(s->connections[i], "SELECT FROM holdfast.moved_shards WHERE NOT done",
+                           nullptr, nullptr, 0) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* All servers belong to one cluster, have one schema, and nobody else moves shards. A server that is new
  * gets the cluster's row. */
@@ -337,7 +347,11 @@ enum ctl_exit shards_move(struct ctl *ctl)
         rv = CTL_USAGE;
     }
     rv = rv == CTL_OK ? check_nodes(ctl, to) : rv;
-    rv = rv == CTL_OK ? servers_connect(ctl, CONNECT_SESSION, SERVERS_HOLD_ANY, &s) : rv;
+    rv = rv == CTL_OK ? servers_connect_any_schema(ctl, CONNECT_SESSION, SERVERS_HOLD_ANY, &s) : rv;
+    /* `migrate up` refuses a database until its interrupted move is finished. */
+    if (rv == CTL_OK && !has_unfinished_move(&s)) {
+        rv = servers_check_schema(&s);
+    }
     rv = rv == CTL_OK ? move_all(ctl, &s, (int)(target - s.known.items)) : rv;
     servers_release(&s);
     return rv;
