@@ -31,10 +31,9 @@ COUNTS = {"planted bugs": "tests/planted/*/*.patch", "fuzz targets": "tests/fuzz
 FIXED_DATE = re.compile(r"--(opens|closes|until|pay-by|[a-z-]*draw[a-z-]*)[ =]['\"]?20\d\d-")
 # A redirection creates a file that every user can read, unless the umask was set.
 SECRET_OUTPUT = re.compile(r"\s> ?\S*(secret|password|pgpass|\.(key|pem|credential|tar|dump)\b)", re.IGNORECASE)
-FORMAT_RULE = re.compile(r'RULE\((\w+), +(\d+), "([^"]*)"')
-# Also matches "formats before 6" and "[data format](upgrade.md) 6", but not the anchor "#limitations-of-format-6".
+# Also matches "formats before 6" and "[data format](upgrade.md) 6", but not the anchor "#payments-from-format-1".
 NUMBERED_FORMAT = re.compile(r"\bformats?(\]\([^)]*\))? ((before|after|from|to|up to|raise --to) )?\d+\b", re.IGNORECASE)
-PAGES_ABOUT_FORMATS = ("docs/reference/compatibility.md", "docs/reference/upgraded-clusters.md", "docs/operations/upgrade.md",
+PAGES_ABOUT_FORMATS = ("docs/reference/compatibility.md", "docs/operations/upgrade.md", "docs/operations/upgrade-notes.md",
                        "docs/internals/design/engine.md")
 
 Line = tuple[str, str]  # The place as path:line, and the text.
@@ -124,22 +123,12 @@ def exposed_secrets(lines: list[Line]) -> Iterator[str]:
             yield f"{place}: every user can read this file; pipe into install -m 600 /dev/stdin FILE"
 
 
-def format_rules(root: pathlib.Path) -> Iterator[str]:
-    """Each rule's former behaviour must be among the limitations of the format before it, in the words of the table."""
-    page = "docs/reference/upgraded-clusters.md"
-    sections = (root / page).read_text().replace("`", "").lower().split("\n### ")
-    for name, since, before in FORMAT_RULE.findall((root / "proto/format_rules.h").read_text()):
-        heading = f"limitations of format {int(since) - 1}"
-        if not any(section.startswith(heading) and before.lower() in section for section in sections):
-            yield f'{page}:1: the {heading} lack "{before}" ({name})'
-
-
 def numbered_formats(lines: list[Line]) -> Iterator[str]:
     """The manual describes a new cluster, whose reader need not know which format introduced a rule."""
     for place, line in lines:
         is_checked = place.startswith(("docs/", "README.md")) and not place.startswith(PAGES_ABOUT_FORMATS)
         if is_checked and NUMBERED_FORMAT.search(line):
-            yield f"{place}: this names a data format by number; move the difference to docs/reference/upgraded-clusters.md"
+            yield f"{place}: this names a data format by number; move the difference to docs/operations/upgrade-notes.md"
 
 
 def main() -> int:
@@ -148,7 +137,7 @@ def main() -> int:
     pages = list(lines_of(root, [path for path in files if path.suffix == ".md"]))
     findings = [*named_pages(root, list(lines_of(root, files))), *named_sources(files, pages), *commands(root, pages),
                 *counts(root, pages), *fixed_dates(pages), *exposed_secrets(pages),
-                *printed_headings(root, files), *format_rules(root), *numbered_formats(pages)]
+                *printed_headings(root, files), *numbered_formats(pages)]
     print("\n".join(findings) or f"{len(files)} files, no finding")
     return 1 if findings else 0
 

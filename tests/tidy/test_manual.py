@@ -8,8 +8,6 @@ import tempfile
 TREE = {
     "docs/reference/cli.md": "# holdfastctl\n`--timeout`\n### holdfastctl sku put\n`--title`\n### holdfastctl status\n",
     "docs/a.md": "# Disk full\n",
-    "docs/reference/upgraded-clusters.md": "# Formats\n### Limitations of format 6\n- A `pause` ends a hold.",
-    "proto/format_rules.h": 'RULE(PAUSE, 7, "a pause ends a hold")',
     "tests/fuzz/fuzz_a.c": "",
     ".gitignore": "dist/",
     "integrations/a/new.ts": "",
@@ -35,14 +33,13 @@ CASES = [
     ("README.md", "```sh\ntar -c . > ~/config.tar\n```", "every user can read"),
     ("README.md", "```sh\numask 077\n```\n```sh\nopenssl rand 8 >a.secret\n```", "every user can read"),
     ("README.md", "```sh\numask 077\nopenssl rand 8 >a.secret\n```", None),
-    ("proto/format_rules.h", 'RULE(GIFT, 7, "gifts are free")', 'format 6 lack "gifts are free"'),
-    ("proto/format_rules.h", 'RULE(PAUSE, 8, "a pause ends a hold")', "format 7 lack"),
     ("docs/guides/b.md", "From data format 7 on, gifts are free.", "b.md:1: this names a data format by number"),
     ("docs/guides/b.md", "Gifts need [data format](a.md#disk-full) 7.", "a data format by number"),
     ("docs/guides/b.md", "Formats before 7 have no gifts.", "a data format by number"),
     ("README.md", "First run `cluster format raise --to 7`.", "a data format by number"),
-    ("docs/guides/b.md", "[Older data formats](upgraded-clusters.md#limitations-of-format-6) have no gifts.", None),
+    ("docs/guides/b.md", "See [old payments](upgrade-notes.md#payments-from-format-1).", None),
     ("docs/operations/upgrade.md", "Raise the data format to 7.", None),
+    ("docs/operations/upgrade-notes.md", "Format 6 had no gifts.", None),
     ("tests/golden/README.md", "These files are in format 7.", None),
 ]
 
