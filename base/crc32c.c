@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #if defined(__aarch64__)
+#include <arm_acle.h>
 #include <sys/auxv.h>
 #endif
 
@@ -29,17 +30,16 @@ __attribute__((target("sse4.2"))) static uint32_t crc32c_sse42(uint32_t crc, con
     return ~c32;
 }
 #elif defined(__aarch64__)
-/* In assembly, because <arm_acle.h> of clang 14 has the intrinsics only if the whole file is
- * compiled for processors that have the instructions. */
-static uint32_t crc32c_armv8(uint32_t crc, const void *data, size_t size)
+__attribute__((target("+crc"))) static uint32_t crc32c_armv8(uint32_t crc, const void *data,
+                                                             size_t size)
 {
     const uint8_t *p = data;
     crc = ~crc;
     for (; size >= 8; size -= 8, p += 8) {
-        __asm__(".arch_extension crc\ncrc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(load_u64(p)));
+        crc = __crc32cd(crc, load_u64(p));
     }
     for (; size > 0; size--, p++) {
-        __asm__(".arch_extension crc\ncrc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(*p));
+        crc = __crc32cb(crc, *p);
     }
     return ~crc;
 }
