@@ -17,6 +17,7 @@ import tempfile
 
 import notices
 from notices import output_of
+from standalone import detach_from_compiler, elf_files
 
 TOP = pathlib.Path(__file__).resolve().parents[1]
 README = """\
@@ -30,13 +31,6 @@ It needs glibc {glibc} or newer; `ldd --version` shows yours. The demo and the f
 docs/operations/archive.md continues from here, and docs/README.md is the index of the manual.
 docs/copyright has the licences of holdfast and of the libraries that come with it.
 """
-
-
-def elf_files(folder: pathlib.Path) -> list[pathlib.Path]:
-    def is_elf(path: pathlib.Path) -> bool:
-        with open(path, "rb") as file:
-            return file.read(4) == b"\x7fELF"
-    return sorted(path for path in folder.rglob("*") if path.is_file() and is_elf(path))
 
 
 def loaded_libraries(programs: list[pathlib.Path]) -> list[pathlib.Path]:
@@ -65,6 +59,8 @@ def oldest_glibc(files: list[pathlib.Path]) -> str:
 def bundle_libraries(tree: pathlib.Path) -> list[pathlib.Path]:
     """Returns the originals."""
     own = elf_files(tree)
+    for file in own:
+        detach_from_compiler(file)
     libraries = loaded_libraries(own)
     output_of("strip", "--strip-unneeded", *own)
     for library in libraries:

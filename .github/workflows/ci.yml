@@ -39,6 +39,11 @@ jobs:
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases.
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install GCC 16
+        run: |
+          tools/install-gcc /opt/gcc-16
+          echo /opt/gcc-16/bin >>"$GITHUB_PATH"
       - uses: actions/setup-node@v6
         with:
           node-version: 26 # The oldest that integrations/ supports.
@@ -74,6 +79,11 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Install GCC 16
+        run: |
+          tools/install-gcc /opt/gcc-16
+          echo /opt/gcc-16/bin >>"$GITHUB_PATH"
       - run: tools/package --yes
       - uses: actions/upload-artifact@v6
         with:

@@ -5,7 +5,8 @@
 
 No image registry is used. The base is a Debian root from mmdebstrap, reduced as the official slim image is. On it, `holdfast`
 and `holdfast-checkout` are built from the unmodified files in packaging/container, and `postgres` from the folder postgres/.
-The folder node/ and this machine's Node.js replace the official Node.js image.
+The folder node/ and this machine's Node.js replace the official Node.js image, and the folder gcc/ with the compiler of
+tools/install-gcc replaces the official GCC image. That needs micromamba.
 Layers and the compiler's cache are kept; remove BUILD/containers to start afresh.
 """
 import json
@@ -76,6 +77,17 @@ def make_node_base(folder: pathlib.Path) -> str:
     return name
 
 
+def make_gcc_base(folder: pathlib.Path) -> str:
+    """The name of a local image with GCC 16."""
+    name = "localhost/gcc:16"
+    if not has_image(folder, name):
+        with tempfile.TemporaryDirectory(dir=folder / "tmp") as scratch:
+            prefix = pathlib.Path(scratch, "gcc")
+            subprocess.run([TOP / "tools/install-gcc", prefix], stdout=subprocess.DEVNULL, check=True)
+            build_image(folder, name, make_base(folder), HERE / "gcc/Containerfile", prefix)
+    return name
+
+
 def build(folder: pathlib.Path, name: str, base: str, file: pathlib.Path, context: pathlib.Path, *options: str) -> None:
     """Writes the tree of the image to FOLDER/NAME/root, and its configuration to config.json beside it."""
     shutil.rmtree(folder / name, ignore_errors=True)
@@ -102,7 +114,7 @@ def main() -> None:
     folder = pathlib.Path(sys.argv[1]).resolve() / "containers"
     (folder / "tmp").mkdir(parents=True, exist_ok=True)
     base = make_base(folder)
-    build(folder, "holdfast", base, CONTAINERFILE, TOP)
+    build(folder, "holdfast", base, CONTAINERFILE, TOP, f"--build-arg=GCC_IMAGE={make_gcc_base(folder)}")
     authority = os.environ.get("NODE_EXTRA_CA_CERTS")  # npm in the build must trust what npm trusts here.
     build(folder, "holdfast-checkout", base, CONTAINERFILE.with_suffix(".checkout"), TOP,
           f"--build-arg=NODE_IMAGE={make_node_base(folder)}",

@@ -77,8 +77,8 @@ def make_home(disk: pathlib.Path, tree: pathlib.Path) -> None:
 
 def compile_demo(built: pathlib.Path, sources: pathlib.Path, programs: pathlib.Path) -> list[str]:
     """Builds the demo's image, and in it the programs. Returns the names that the demo gives its image and its container."""
-    base = images.make_node_base(built)
-    images.build(built, "holdfast-tools", base, sources / "tools/machine/Containerfile", sources / "tools")
+    images.build(built, "holdfast-tools", images.make_gcc_base(built), sources / "tools/machine/Containerfile",
+                 sources / "tools", f"--build-arg=NODE_IMAGE={images.make_node_base(built)}")
     programs.mkdir(exist_ok=True)
     (sources / "build-demo").mkdir()
     container = images.buildah(built, "from", "--pull-never", "holdfast-tools")
