@@ -3,7 +3,7 @@ project('holdfast', 'c',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
-    'c_std=gnu2x',        # C23, under the name that Debian 12's Meson and compilers know
+    'c_std=gnu2x',        # C23, under the name that Debian 12's Meson knows
     'warning_level=3',
     'werror=true',
     'buildtype=debugoptimized',
@@ -12,28 +12,36 @@ project('holdfast', 'c',
   ])
 
 cc = meson.get_compiler('c')
+# Clang is for the sanitizers, the fuzzers, the linter and the cross build.
+if not cc.version().version_compare(cc.get_id() == 'clang' ? '>=22' : '>=16') or cc.get_id() not in ['gcc', 'clang']
+  error('holdfast needs GCC 16, but this folder is set up with @0@ @1@. '.format(cc.get_id(), cc.version()) +
+        'Set CC to GCC 16, and use a new build folder: see docs/reference/dependencies.md#gcc-16')
+endif
+
 sanitized = get_option('b_sanitize') != 'none' or get_option('fuzz')
 # For large parts in which the tests spend little time. With these sanitizers, optimization doubles the time to compile them.
 cold_options = get_option('b_sanitize') == 'address,undefined' ? ['optimization=0'] : []
 
 add_project_arguments('-D_GNU_SOURCE', '-DHOLDFAST_VERSION="' + meson.project_version() + '"', language: 'c')
-add_project_arguments(cc.get_supported_arguments(
+add_project_arguments(
   '-Wconversion', '-Wsign-conversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wcast-align', '-Wcast-qual', '-Wformat=2', '-Wimplicit-fallthrough', '-Wswitch-enum', '-Wvla',
   '-Wundef', '-Wno-missing-field-initializers',
-  '-fstack-protector-strong', '-fno-strict-overflow'), language: 'c')
-# Since GCC 15, an initializer need not clear the rest of a union, or padding. Records are compared and hashed as bytes.
-add_project_arguments(cc.get_supported_arguments('-fzero-init-padding-bits=all'), language: 'c')
+  '-fstack-protector-strong', '-fno-strict-overflow', language: 'c')
+# Records are compared and hashed as bytes, so an initializer must clear padding and the rest of a union. Clang always does.
+if cc.get_id() == 'gcc'
+  add_project_arguments('-fzero-init-padding-bits=all', language: 'c')
+endif
 if not sanitized and get_option('buildtype') != 'debug'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
-add_project_link_arguments(cc.get_supported_link_arguments('-Wl,-z,relro', '-Wl,-z,now'), language: 'c')
+add_project_link_arguments('-Wl,-z,relro', '-Wl,-z,now', language: 'c')
 
 fuzz_link_args = [] # of the targets in tests/fuzz alone
 fuzz_untraced_args = [] # of code whose comparisons cannot guide libFuzzer: tests/fuzz/README.md
 if get_option('fuzz')
   if cc.get_id() != 'clang'
-    error('-Dfuzz=true needs clang: CC=clang meson setup build-fuzz -Dfuzz=true')
+    error('-Dfuzz=true needs Clang: CC=clang-22 meson setup build-fuzz -Dfuzz=true')
   endif
   fuzz_sanitizers = ['-fsanitize=address,undefined', '-fno-sanitize-recover=undefined']
   add_project_arguments(fuzz_sanitizers, '-fsanitize=fuzzer-no-link', language: 'c')

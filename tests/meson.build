@@ -1,7 +1,7 @@
 # Most unit tests run for less time than it takes to optimize and link them. The libraries that they test stay optimized.
 # Without optimization, gcc does not know the ranges of values, and would warn of texts that do fit.
 cmocka = declare_dependency(dependencies: dependency('cmocka', version: '>=1.1.5'),
-  compile_args: ['-O0', '-Wp,-U_FORTIFY_SOURCE', cc.get_supported_arguments('-Wno-format-truncation', '-Wno-format-overflow')],
+  compile_args: ['-O0', '-Wp,-U_FORTIFY_SOURCE', '-Wno-format-truncation', '-Wno-format-overflow'],
   link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=mold'))
 
 subdir('support')

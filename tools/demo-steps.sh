@@ -96,6 +96,7 @@ set_up() {
 }
 
 build_programs() {
+    choose_compiler
     python3 "$top/tools/machine/stale_build.py" "$build"
     if [ ! -e "$build/build.ninja" ]; then
         # What a newer compiler warns of is for those who change the code (tools/test), not for who tries it.

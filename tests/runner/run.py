@@ -26,7 +26,6 @@ from tally import Tally
 ENVIRONMENT = {
     "CCACHE_NOHASHDIR": "1",  # What one checkout has compiled serves the others.
     "CCACHE_DEPEND": "1",  # A cache miss does not run the preprocessor separately, which saves a fifth.
-    "CC": toolchain.cached("gcc"),  # For the builds that tests make: ccache treats cc as another compiler.
     "MALLOC_PERTURB_": "0",  # Without it Meson chooses a random pattern.
 }
 PERTURB_PATTERN = "165"
@@ -52,7 +51,7 @@ class Runner:
         print(f"building {build.folder} with {build.compiler}")
         good = not build.before or commands.quietly(*build.before)
         good = good and (pathlib.Path(build.folder, "build.ninja").exists() or commands.quietly(
-            "meson", "setup", build.folder, *toolchain.options(build), **toolchain.environment(build)))
+            "meson", "setup", build.folder, *build.options, **toolchain.environment(build)))
         return good and commands.quietly("ninja", "-C", build.folder, "build.ninja")  # Updates the list of tests.
 
     def compile(self, commands: Commands, build: Build, stages: Sequence[Stage]) -> bool:

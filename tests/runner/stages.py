@@ -61,18 +61,19 @@ class Stage:
     whole_product: bool = True
 
 
+CLANG = "clang-22"
 # Line numbers are enough for backtraces and reports, and compile much faster than full debug information.
 LINES_ONLY = "-Dc_args=-g1"
 # With the prefix and the linker of a package, because one test packs this build.
 GCC = Build("build-test", "gcc", ("--prefix=/usr", LINES_ONLY), linker="bfd")
 SANITIZED = ("-Db_lundef=false", "-Doptimization=1", LINES_ONLY)
-ASAN = Build("build-asan", "clang", ("-Db_sanitize=address,undefined", *SANITIZED))
+ASAN = Build("build-asan", CLANG, ("-Db_sanitize=address,undefined", *SANITIZED))
 # With sanitizers, gcc warns of cases that cannot happen.
 TSAN = Build("build-tsan", "gcc", ("-Db_sanitize=thread", "-Dwerror=false", *SANITIZED))
 FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true", LINES_ONLY), targets=(
     "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
-FUZZ = Build("build-fuzz", "clang", ("-Dfuzz=true",), targets=("fuzz",))
-ARM64 = Build("build-arm64", "gcc", ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
+FUZZ = Build("build-fuzz", CLANG, ("-Dfuzz=true",), targets=("fuzz",))
+ARM64 = Build("build-arm64", CLANG, ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
               targets=("all",), linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
 GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 10)))

@@ -21,7 +21,7 @@ import node
 import targets
 import toolchain
 from run import Runner
-from stages import GCC, QUICK, STAGES, Build, Run, Stage
+from stages import ASAN, GCC, QUICK, STAGES, Build, Run, Stage
 from tally import Tally
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -167,23 +167,9 @@ class Building(unittest.TestCase):
         self.assertEqual(built(STAGES["lint"]), set())
 
     def test_a_machine_with_only_a_compiler(self):
-        build = Build("build", "gcc", ())
-        with tempfile.TemporaryDirectory() as top, unittest.mock.patch.dict(os.environ, PATH=top):
-            self.assertEqual(toolchain.environment(build), {"CC": "gcc", "CC_LD": "bfd"})
-            for version, options in (("12", ()), ("14.2.0", ()), ("16.2.0", ()), ("15", ("-Dwerror=false",))):
-                pathlib.Path(top, "gcc").write_text(f"#!/bin/sh\necho {version}\n")
-                pathlib.Path(top, "gcc").chmod(0o755)
-                self.assertEqual(toolchain.options(build), options)
-
-    def test_an_old_compiler_does_not_hide_a_recent_one(self):
-        with tempfile.TemporaryDirectory() as top:
-            programs = [pathlib.Path(top, version, "gcc") for version in ("12", "16.2.0", "9")]
-            for program in programs:
-                program.parent.mkdir()
-                program.write_text(f"#!/bin/sh\necho {program.parent.name}\n")
-                program.chmod(0o755)
-            with unittest.mock.patch.dict(os.environ, PATH=os.pathsep.join(str(program.parent) for program in programs)):
-                self.assertEqual(toolchain.environment(Build("build", "gcc", ()))["CC"], str(programs[1]))
+        with tempfile.TemporaryDirectory() as top, unittest.mock.patch.dict(os.environ, PATH=top, CC="/opt/bin/gcc"):
+            self.assertEqual(toolchain.environment(GCC), {"CC": "/opt/bin/gcc", "CC_LD": "bfd"})
+            self.assertEqual(toolchain.environment(ASAN), {"CC": "clang-22", "CC_LD": "bfd"})
 
 
 class FindingNode(unittest.TestCase):

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Proves that engine_cycles.py finds each kind of fault, in a small tree that is compiled for the purpose."""
+import os
 import pathlib
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -46,7 +48,7 @@ def build(top, folder):
     objects = []
     for source in (top / folder).rglob("*.c"):
         objects.append(top / (source.relative_to(top / folder).as_posix().replace("/", "_") + ".o"))
-        subprocess.run(["cc", "-I", top, "-c", source, "-o", objects[-1]], check=True)
+        subprocess.run([*shlex.split(os.environ.get("CC", "gcc")), "-I", top, "-c", source, "-o", objects[-1]], check=True)
     subprocess.run(["ar", "rcs", top / f"{folder}.a", *objects], check=True)
     return top / f"{folder}.a"
 

@@ -25,6 +25,7 @@ TREE = {
     "tests/new.c": FAULT,
     "tests/tidy/c_older.txt": "older.c\n",
     "tests/tidy/source_files.py": (ROOT / "tests/tidy/source_files.py").read_text(),
+    "tools/machine/stale_build.py": (ROOT / "tools/machine/stale_build.py").read_text(),
     "tools/lint": re.sub(r"^SLICE = \(.*?\)", "SLICE = ()", (ROOT / "tools/lint").read_text(), flags=re.M | re.S),
 }
 

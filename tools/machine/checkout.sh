@@ -1,6 +1,20 @@
 # shellcheck shell=bash
-# For the demos and tools/test, once they run natively: deals with what earlier commands have left in the checkout and in
-# the shell. The caller sets $top. FOLDER... are the folders below it that the caller writes.
+# For the demos, tools/test and tools/package, once they run natively: chooses the compiler, and deals with what earlier
+# commands have left in the checkout and in the shell. The caller sets $top. FOLDER... are the folders below it that the
+# caller writes.
+
+# choose_compiler: exports CC, which is the user's $CC or gcc, with ccache if that is installed. It has the full path, so
+# that a later change of PATH cannot replace it with the system's older GCC.
+choose_compiler() {
+    local words
+    # shellcheck disable=SC2162 # A backslash protects a space in the path.
+    read -a words <<<"${CC:-gcc}"
+    [ "${words[0]##*/}" != ccache ] || words=("${words[@]:1}")
+    words[0]=$(command -v "${words[0]}")
+    ! command -v ccache >/dev/null || words=(ccache "${words[@]}")
+    printf -v CC '%q ' "${words[@]}"
+    export CC=${CC% }
+}
 
 # leave_sudo FOLDER... -- COMMAND...: only the installation needs root. If the owner of the checkout has used sudo, this
 # replaces the script by the command, run as that user, who could otherwise not read the demo's keys.

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""The README's commands on imitations of macOS and Fedora, up to the call of the engine. The stage docker runs a real one.
+"""The README's commands on imitations of macOS, Fedora and a Linux without GCC 16, up to the call of the engine.
+
+The stage docker runs a real engine.
 
 Usage: test_other_machines.py ROOT [BASH]      BASH: another shell, such as bash 3.2
 """
@@ -163,7 +165,16 @@ class Mac(unittest.TestCase):
 
 @unittest.skipIf(BASH != "/bin/bash", "Linux has a newer shell")
 class Fedora(Mac):
-    kernel, reason, advice = "Linux", "Fedora does not use.*gcc meson|Node.js 26 or later", "dnf install podman"
+    kernel, reason, advice = "Linux", "Fedora does not use.*meson ninja|Node.js 26 or later", "dnf install podman"
+
+    def setUp(self):
+        super().setUp()
+        self.install("gcc", "echo 16")
+
+
+@unittest.skipIf(BASH != "/bin/bash", "Linux has a newer shell")
+class WithoutGcc(Mac):
+    kernel, reason, advice = "Linux", "GCC 16 or later is missing.*tools/install-gcc", "apt install podman"
 
 
 unittest.main()

@@ -27,7 +27,7 @@ STAND_INS = {
                      done""",
     "apt-get": """case $* in
                       indextargets*) exec echo Packages ;;
-                      *--simulate*gcc-aarch64-linux-gnu*) exec echo 'Remv gcc-multilib [4:12.2.0-3]' ;;
+                      *--simulate*qemu-user*) exec echo 'Remv qemu-rival [1.0-1]' ;;
                       *--simulate*) exit ;;
                   esac
                   echo "$@" >>calls; [ "$1" != update ] || touch lists""",
@@ -41,6 +41,7 @@ STAND_INS = {
                     done""",
     "machine/libraft": '[ "$1" = download ] || touch "$2/libraft-dev.deb"',
     "machine/probe": "echo no meson; exit 1",
+    "gcc": "echo 16",
     "node": "exit 0",
     "home/npm": 'echo npm "$@" >>calls',
     "npm": "exit 1",
@@ -59,7 +60,7 @@ class Outcome:
 
 
 def setup(*names: str, release: str = "bookworm", absent: str = "", files: tuple[str, ...] = (LLHTTP,), axe: str = "",
-          answer: str = "y", status: int = 0, offers: str = "", processor: str = "x86_64",
+          answer: str = "y", status: int = 0, offers: str = "",
           programs: dict[str, str] | None = None) -> Outcome:
     """Runs a copy of the script at a terminal. Its paths lead into a temporary folder that has these files."""
     with tempfile.TemporaryDirectory() as name:
@@ -81,7 +82,7 @@ def setup(*names: str, release: str = "bookworm", absent: str = "", files: tuple
         os.write(keyboard, f"{answer}\n".encode())
         done = subprocess.run([folder / "setup", *names], cwd=folder, stdin=terminal, timeout=60, capture_output=True, text=True,
                               env={**os.environ, "PATH": f"{folder}/home:{folder}:{os.environ['PATH']}", "ABSENT": absent,
-                                   "AXE_JS": axe, "OFFERS": offers, "HOSTTYPE": processor})
+                                   "AXE_JS": axe, "OFFERS": offers, "CC": ""})
         os.close(keyboard)
         os.close(terminal)
         assert done.returncode == status, done
@@ -105,19 +106,19 @@ class Setup(unittest.TestCase):
             self.assertEqual(done.created, [])
 
     def test_a_mirror_without_libraft_changes_nothing(self) -> None:
-        done = setup("default", absent="gcc libraft-dev postgresql-common nats-server", status=3,
+        done = setup("default", absent="binutils libraft-dev postgresql-common nats-server", status=3,
                      programs={"machine/libraft": "exit 1"})
         self.assertEqual((done.calls, done.created), (["update -q"], []))
 
     def test_unsuitable_versions_are_found_before_any_change(self) -> None:
         for offer in "meson=0.61.2-1", "libuv1-dev=1:1.43.0", "libraft-dev=0.23.0-1", "libnats-dev=(none)":
-            done = setup(release="jammy", absent="gcc postgresql-common", offers=offer, status=3)
+            done = setup(release="jammy", absent="binutils postgresql-common", offers=offer, status=3)
             self.assertEqual((done.calls, done.created), ([], []))
             self.assertIn(f"no suitable version of: {offer.partition('=')[0]} (", done.said)
 
     def test_another_system_installs_what_it_offers(self) -> None:
-        done = setup("default", release="noble", absent="chromium gcc libraft-dev", offers="chromium=(none)")
-        self.assertRegex(done.calls[-1], "recommends gcc libraft-dev$")
+        done = setup("default", release="noble", absent="chromium binutils libraft-dev", offers="chromium=(none)")
+        self.assertRegex(done.calls[-1], "recommends binutils libraft-dev$")
         self.assertIn("does not offer chromium", done.said)
 
     def test_without_root_it_uses_what_is_installed(self) -> None:
@@ -126,43 +127,55 @@ class Setup(unittest.TestCase):
 
     def test_an_old_node_is_found_before_any_change(self) -> None:
         for release in "bookworm", "trixie":
-            done = setup("node", release=release, absent="gcc", programs={"node": "exit 1"}, status=3)
+            done = setup("node", release=release, absent="binutils", programs={"node": "exit 1"}, status=3)
             self.assertEqual(done.calls, [])
             self.assertRegex(done.said, "Node.js 26.*nodejs.org")
 
+    def test_an_old_gcc_is_found_before_any_change(self) -> None:
+        for release, gcc in ("bookworm", "echo 12"), ("trixie", "echo 14"), ("trixie", "exit 127"):
+            done = setup("default", release=release, absent="binutils postgresql-common", programs={"gcc": gcc}, status=3)
+            self.assertEqual((done.calls, done.created), ([], []))
+            self.assertRegex(done.said, r"\Asetup: GCC 16 .*/install-gcc.*\n\Z")
+
+    def test_no_stage_installs_the_gcc_of_debian(self) -> None:
+        self.assertEqual(setup("all", absent="gcc", axe="axe.min.js").calls, [])
+
+    def test_the_suite_of_clang_is_named(self) -> None:
+        self.assertRegex(setup("lint", absent="clang-tidy-22").calls[-1], "recommends clang-tidy-22$")
+        done = setup("lint", absent="clang-tidy-22", programs={"apt-cache": "exit 100"}, status=3)
+        self.assertEqual(done.calls, ["update -q"])
+        self.assertIn("bookworm-security", done.said)
+
     def test_the_build_and_the_default_stage_need_no_node(self) -> None:
         for release in "bookworm", "trixie":
-            done = setup("build", "default", release=release, absent="gcc", programs={"node": "exit 127"})
-            self.assertRegex(done.calls[-1], "recommends gcc$")
+            done = setup("build", "default", release=release, absent="binutils", programs={"node": "exit 127"})
+            self.assertRegex(done.calls[-1], "recommends binutils$")
 
     def test_no_stage_installs_the_node_of_debian(self) -> None:
         for release in "bookworm", "trixie":
             self.assertEqual(setup("all", release=release, absent="nodejs npm", axe="axe.min.js").calls, [])
 
     def test_a_removal_is_named_and_confirmed(self) -> None:
-        absent = "gcc-aarch64-linux-gnu postgresql-common"
+        absent = "qemu-user postgresql-common"
         declined = setup("arm64", absent=absent, answer="y\nn", status=1)
         self.assertEqual((declined.calls, declined.created), (["update -q"], []))
         for accepted in setup("arm64", absent=absent, answer="y\ny"), setup("arm64", "--yes", absent=absent, answer="n"):
-            self.assertRegex(accepted.said, "to remove.* gcc-multilib\n")
-            self.assertRegex(accepted.calls[-1], "^install .* gcc-aarch64-linux-gnu$")
-
-    def test_an_arm64_machine_needs_no_cross_compiler(self) -> None:
-        self.assertEqual(setup("arm64", absent="gcc-aarch64-linux-gnu", processor="aarch64").calls, [])
+            self.assertRegex(accepted.said, "to remove.* qemu-rival\n")
+            self.assertRegex(accepted.calls[-1], "^install .* qemu-user$")
 
     def test_apt_waits_for_its_lock_and_restarts_no_service(self) -> None:
-        done = setup(absent="gcc", answer="Yes", programs={"apt-get": 'echo "suspend=$NEEDRESTART_SUSPEND $*" >>calls'})
+        done = setup(absent="binutils", answer="Yes", programs={"apt-get": 'echo "suspend=$NEEDRESTART_SUSPEND $*" >>calls'})
         self.assertRegex(done.calls[-1], "^suspend=1 install .*Lock::Timeout")
 
     def test_nothing_is_missing(self) -> None:
         self.assertEqual(setup(), Outcome([], "", []))
 
     def test_each_stage_has_a_list(self) -> None:
-        setup(*STAGES, "quick", "build", "deb", "node", "test", absent="gcc", answer="n", status=1)
+        setup(*STAGES, "quick", "build", "deb", "node", "test", absent="binutils", answer="n", status=1)
         setup("unknown", status=2)
 
     def test_a_stage_installs_only_its_own_packages(self) -> None:
-        others = "etcd-server redis-server prometheus clang systemd"
+        others = "etcd-server redis-server prometheus clang-22 systemd"
         self.assertEqual(setup("default", absent=others).calls, [])
         self.assertRegex(setup("bench", "containers", absent=others).calls[-1], "recommends etcd-server redis-server$")
 
@@ -180,7 +193,7 @@ class Setup(unittest.TestCase):
             self.assertIn(name, declined.said)
 
     def test_new_servers_are_masked(self) -> None:
-        self.assertEqual(setup("cluster", absent="gcc nginx-light prometheus").created, ["nginx.service", "prometheus.service"])
+        self.assertEqual(setup("cluster", absent="binutils nginx-light prometheus").created, ["nginx.service", "prometheus.service"])
 
     def test_a_server_in_use_is_left_alone(self) -> None:
         files = (LLHTTP, "lib/systemd/system/nginx.service")  # Of the package nginx.

@@ -17,7 +17,7 @@ import unittest
 ROOT = pathlib.Path(sys.argv.pop(1))
 SCRIPTS = ("tools/demo", "tools/test", "integrations/demo", "tools/demo-steps.sh", "tools/machine/checkout.sh",
            "tools/machine/stale_build.py")
-FILES = {"meson.build": "project('empty')", "tools/setup": "#!/bin/sh", "integrations/install": "#!/bin/sh\nenv; exit 1",
+FILES = {"meson.build": "project('empty', 'c')", "tools/setup": "#!/bin/sh", "integrations/install": "#!/bin/sh\nenv; exit 1",
          "tests/runner/run.py": "import os; print(*(f'{name}={value}' for name, value in os.environ.items()))"}
 
 
@@ -50,6 +50,30 @@ class UsedCheckout(unittest.TestCase):
         self.assertEqual(info["directories"]["source"], str(self.top))
         file.write_text(json.dumps(info | {"meson_version": {"full": "0.61.2"}}))
         self.assertIn("configuring", self.call("tools/demo"))
+
+    def install_gcc(self, folder: str, version: str) -> str:
+        """Wraps the machine's compiler, and returns a PATH that begins with it."""
+        program = self.top.with_name(folder) / "gcc"
+        program.parent.mkdir(exist_ok=True)
+        program.write_text(f"""#!/bin/sh
+            [ "$1" != --version ] || exec printf 'gcc {version}\\nFree Software Foundation\\n'
+            PATH='{os.environ["PATH"]}' exec {os.environ.get("CC", "gcc")} "$@"\n""")
+        program.chmod(0o755)
+        return f"{program.parent}:{os.environ['PATH']}"
+
+    def test_a_build_of_another_compiler_is_made_again(self) -> None:
+        log = self.top / "build-demo/.ninja_log"
+        for folder, version in ("one", "16.1.0"), ("one", "16.2.0"), ("two", "16.2.0"):
+            path = self.install_gcc(folder, version)
+            self.assertIn("configuring", self.call("tools/demo", PATH=path))
+            self.assertNotIn("an_object", log.read_text() if log.exists() else "")
+            log.write_text("# ninja log v5\n0\t0\t0\tan_object\t0\n")
+            self.assertNotIn("configuring", self.call("tools/demo", PATH=path))
+
+    def test_the_compiler_of_the_system_does_not_hide_that_of_the_user(self) -> None:
+        path = self.install_gcc("own", "16.2.0")
+        self.assertRegex(self.call("tools/test", PATH=path), f"CC=(ccache )?{self.top.parent}/own/gcc ")
+        self.assertRegex(self.call("tools/test", CC=f"ccache {self.top.parent}/own/gcc -m64"), "CC=(ccache )?/[^ ]*/own/gcc -m64 ")
 
     def test_an_interrupted_configuration_of_any_stage_is_removed(self) -> None:
         for stage in runpy.run_path(str(ROOT / "tests/runner/stages.py"))["STAGES"].values():
