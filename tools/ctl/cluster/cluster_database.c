@@ -15,11 +15,7 @@ enum ctl_exit cluster_change_setting(struct ctl *ctl, const struct ctl_question 
     if (ctl->session == NULL) { /* that was said */
         return rv;
     }
-    if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED) {
-        ctl_say("%s: the leader runs an older release", what);
-        ctl_hint("upgrade all nodes first; holdfastctl endpoint status shows their versions");
-        rv = CTL_REFUSED;
-    } else if (rv != CTL_OK) {
+    if (rv != CTL_OK) {
         const char *message = response != NULL ? response->message : "";
         /* What is in the leader's log can still be committed, and there is no way back. */
         ctl_say("%s: %s",

@@ -3,7 +3,7 @@
  * Happy path: read each node's configuration and its gateways' reports → compare databases, lists of nodes, API keys and
  * secrets → one sentence for each host that needs a repair.
  *
- * Failure modes: a program that does not answer or is of an earlier release is left out. Nobody can tell which of two
+ * Failure modes: a program that does not answer or report is left out. Nobody can tell which of two
  * copies of a file is right, and the majority may have a removed key, so those sentences name both sides. */
 #include "tools/ctl/cluster/differences.h"
 

@@ -72,7 +72,7 @@ static const char *ask_nodes(struct ctl *ctl, struct inquiry *q)
         }
     }
     ctl_free(first);
-    return q->responses_count > 0 ? NULL : "the nodes run an earlier release";
+    return q->responses_count > 0 ? NULL : "no node reports its gateways";
 }
 
 /* ---- which gateways ---- */
@@ -156,7 +156,7 @@ static void name_unreported(const struct inquiry *q, enum key_change change)
                          g->address);
             if (g->report == NULL && json_object_get(named, text_cstring(&who)) == NULL) {
                 json_object_set_new(named, text_cstring(&who), json_true());
-                ctl_say("%s does not report its keys, as in earlier releases, so it may %s. If it "
+                ctl_say("%s does not report its keys, so it may %s. If it "
                         "is a gateway, update its file and reload it",
                         text_cstring(&who),
                         change == KEY_ADDED ? "not accept this key yet" : "still accept this key");

@@ -43,10 +43,7 @@ struct ctl {
     uint32_t credential_kind; /* of the session; 0: it has the cluster key */
     bool has_changed;   /* a step of this command is done: no message may say that nothing was */
     bool order_is_lost; /* the order that was last not found has an id that a restore has lost */
-    bool has_author;
-    char author
-        [BY_SIZE_MAX +
-         1]; /* who runs this: "holdfastctl (ann)"; empty before data format 2, which keeps no names */
+    char author[BY_SIZE_MAX + 1]; /* "holdfastctl (ann)", for the histories; set by ctl_open */
 };
 
 /* ---- arguments ---- */
@@ -119,7 +116,7 @@ struct str ctl_name_attempt(struct ctl *ctl, int number, char key[static KEY_SIZ
 /* Others were faster CTL_ATTEMPTS_MAX times. what: "sale". */
 void ctl_say_changing(const char *what);
 
-/* ctl->author, which commands for the histories of sales and stock get from ctl_submit. */
+/* The same as ctl_open. */
 enum ctl_exit ctl_find_author(struct ctl *ctl);
 /* Who runs this program; behind sudo, who did before. */
 const char *ctl_user(void);

@@ -1,6 +1,6 @@
 /* Audit entries for changes that bypass the state machine: to PostgreSQL, to a key file or to a data directory.
  *
- * Happy path: the handler makes its change → ctl_note asks whether the cluster has an audit log → COMMAND_NOTE.
+ * Happy path: the handler makes its change → ctl_note checks that the cluster has a leader → COMMAND_NOTE.
  *
  * Failure modes: the change is already made, so a missing entry causes a warning and never changes the exit status. Some
  * of these commands run before the first node does, so a cluster that is not running is not waited for. */
@@ -37,8 +37,8 @@ static bool reaches_a_node(struct ctl *ctl)
     return false;
 }
 
-/* Returns why the target cannot take an entry from this credential, or NULL. *format is the data format in force. */
-static const char *check_node(struct ctl *ctl, uint64_t target, uint32_t *format)
+/* Returns why the target cannot take an entry, or NULL. */
+static const char *check_node(struct ctl *ctl, uint64_t target)
 {
     Holdfast__Response *response;
     const char *wrong;
@@ -46,29 +46,14 @@ static const char *check_node(struct ctl *ctl, uint64_t target, uint32_t *format
         bool revoked = client_revoked(client_sync_client(ctl->session)) != NULL;
         return revoked ? "your credential was revoked" : "no leader responds";
     }
-    const Holdfast__NodeStatusResult *node = response->node_status;
-    /* A node would record a forbidden note as a denied change, although the change was made. */
-    uint32_t kinds = CREDENTIAL_GATEWAY | (node->takes_operator_notes ? CREDENTIAL_OPERATOR : 0);
-    bool started = node->waiting_for[0] == '\0';
-    *format = node->format;
+    bool started = response->node_status->waiting_for[0] == '\0';
     ctl_free(response);
-    if (!started) {
-        return "the cluster is not initialized yet";
-    }
-    if (target != CLIENT_TARGET_LEADER || *format < command_kind_format(COMMAND_NOTE) ||
-        ctl_may(ctl, kinds)) {
-        return NULL;
-    }
-    return ctl->credential_kind == CREDENTIAL_OPERATOR
-               ? "the leader runs an older release, which requires an admin credential for audit "
-                 "entries"
-               : "an audit entry requires an admin or operator credential";
+    return started ? NULL : "the cluster is not initialized yet";
 }
 
 /* Returns why there is no entry, or NULL. */
 static const char *submit(struct ctl *ctl, const struct command *note)
 {
-    uint32_t format = 0;
     struct reply reply;
     if (ctl_open(ctl) != CTL_OK) {
         return "the connection settings are invalid";
@@ -76,10 +61,14 @@ static const char *submit(struct ctl *ctl, const struct command *note)
     if (!reaches_a_node(ctl)) {
         return "no node responds";
     }
-    const char *wrong = check_node(ctl, CLIENT_TARGET_ANY, &format);
-    wrong = wrong == NULL ? check_node(ctl, CLIENT_TARGET_LEADER, &format) : wrong;
-    if (wrong != NULL || format < command_kind_format(COMMAND_NOTE)) {
+    const char *wrong = check_node(ctl, CLIENT_TARGET_ANY);
+    wrong = wrong == NULL ? check_node(ctl, CLIENT_TARGET_LEADER) : wrong;
+    if (wrong != NULL) {
         return wrong;
+    }
+    /* A node would record a forbidden note as a denied change, although the change was made. */
+    if (!ctl_may(ctl, CREDENTIAL_GATEWAY | CREDENTIAL_OPERATOR)) {
+        return "an audit entry requires an admin or operator credential";
     }
     bool done = client_sync_submit(ctl->session, note, ctl->timeout_ms, &reply) == CLIENT_OK &&
                 reply.result == RESULT_OK;
@@ -105,7 +94,6 @@ enum ctl_exit ctl_note(struct ctl *ctl, enum ctl_exit rv, enum audit_action acti
     va_start(arguments, format);
     vsnprintf(details, sizeof details, format, arguments);
     va_end(arguments);
-    /* A leader of an older release stores the action as "unknown", so the reason names the command too. */
     snprintf(reason, sizeof reason, "%s%s%s", ctl->arguments.command->path,
              details[0] != '\0' ? ": " : "", details);
     ctl_random_letters(key, KEY_LETTERS);

@@ -6,7 +6,5 @@
 
 /* Says why a command got no reply. key: with which it can be retried; empty: it needs none. */
 enum ctl_exit ctl_explain_outcome(struct ctl *ctl, enum client_outcome outcome, struct str key);
-/* Says that the cluster's data format is older than `needed`. */
-enum ctl_exit ctl_refuse_for_format(struct ctl *ctl, uint32_t needed);
 
 #endif

@@ -231,7 +231,7 @@ static void *member_of(void *body, const char *name)
     return (char *)body + protobuf_c_message_descriptor_get_field_by_name(d, name)->offset;
 }
 
-/* A node says within the page if it has no list of those who were not drawn. An older node ignores that filter. */
+/* A node says within the page if it has no list of those who were not drawn. */
 static enum ctl_exit check_not_drawn(struct ctl *ctl, const struct ctl_pages *p)
 {
     struct reply refusal;
@@ -240,30 +240,11 @@ static enum ctl_exit check_not_drawn(struct ctl *ctl, const struct ctl_pages *p)
         return CTL_OK;
     }
     const Holdfast__Entries *entries = p->page->entries;
-    if (!entries->not_drawn) {
-        ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
-        ctl_say(
-            "the node runs an older release, which cannot list the entries that were not drawn");
-        return CTL_REFUSED;
-    }
     if (reply_decode(&refusal, entries->refusal.data, entries->refusal.len) == 0) {
         ctl_refused(ctl, &refusal, NULL);
         return CTL_REFUSED;
     }
     return CTL_OK;
-}
-
-static enum ctl_exit check_shelf_filters(struct ctl *ctl, const struct ctl_pages *p)
-{
-    const Holdfast__List *asked = p->question.body;
-    if (p->question.what != HOLDFAST__REQUEST__BODY_LIST_ORDERS ||
-        (asked->sku[0] == '\0' && !asked->unshipped) || p->page->orders->shelf_filtered) {
-        return CTL_OK;
-    }
-    ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
-    ctl_say(
-        "the node runs an older release, which cannot filter orders by SKU or by unshipped units");
-    return CTL_REFUSED;
 }
 
 bool ctl_next_page(struct ctl *ctl, struct ctl_pages *p)
@@ -282,7 +263,6 @@ bool ctl_next_page(struct ctl *ctl, struct ctl_pages *p)
                      : ctl_ask(ctl, &p->question, &p->page);
     ctl_free(last);
     p->rv = p->rv == CTL_OK ? check_not_drawn(ctl, p) : p->rv;
-    p->rv = p->rv == CTL_OK ? check_shelf_filters(ctl, p) : p->rv;
     if (p->rv == CTL_OK) {
         p->kind = records_in(p->page, &p->items, &p->count);
         return true;

@@ -64,6 +64,10 @@ enum ctl_exit ctl_open(struct ctl *ctl)
     /* A credential names its owner. Behind sudo it can be the host's, so the user of sudo is named instead; the nodes
      * accept that name only from an admin credential. */
     config.person = ctl->credential_kind == 0 || sudo_user() != NULL ? ctl_user() : "";
+    if (snprintf(ctl->author, sizeof ctl->author, "holdfastctl (%s)", ctl_user()) >=
+        (int)sizeof ctl->author) {
+        str_copy(ctl->author, sizeof ctl->author, str_from("holdfastctl"));
+    }
     char *list = check_strdup(ctl_text(ctl, "endpoints"));
     const char *endpoints[CLIENT_NODES_MAX];
     char *rest = list;
@@ -249,33 +253,19 @@ static bool needs_newer_format(const struct ctl *ctl, const struct command *comm
                                enum client_outcome outcome)
 {
     uint8_t encoded[COMMAND_SIZE_MAX];
-    uint32_t in_force = format_max(client_format(client_sync_client(ctl->session)), FORMAT_INITIAL);
+    uint32_t in_force = format_max(client_format(client_sync_client(ctl->session)), FORMAT_SERVED);
     return (outcome == CLIENT_UNSUPPORTED || outcome == CLIENT_MALFORMED) &&
            command->kind != COMMAND_FORMAT_RAISE &&
            command_encode(command, encoded, sizeof encoded) > 0 &&
            command_format(command) > in_force;
 }
 
-/* A cluster on hold refuses some raises, so it is advised no more than it needs. */
-static uint32_t format_to_advise(struct ctl *ctl, uint32_t needed)
-{
-    Holdfast__Response *response;
-    const char *wrong;
-    enum ctl_exit rv =
-        ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response, &wrong);
-    bool is_on_hold = rv == CTL_OK && (response->node_status->on_hold_since_ms != 0 ||
-                                       response->node_status->history_hold);
-    ctl_free(response);
-    return is_on_hold ? needed : format_max(needed, FORMAT_RELEASED);
-}
-
-enum ctl_exit ctl_refuse_for_format(struct ctl *ctl, uint32_t needed)
+static enum ctl_exit refuse_for_format(struct ctl *ctl, uint32_t needed)
 {
     ctl_print_problem(ctl, PROBLEM_UNSUPPORTED);
     ctl_say("this needs data format %u, and the cluster has an older one; nothing was changed",
             needed);
-    ctl_hint("upgrade all nodes and gateways, then: holdfastctl cluster format raise --to %u",
-             format_to_advise(ctl, needed));
+    ctl_hint("upgrade all nodes and gateways, then: holdfastctl cluster format raise");
     return CTL_REFUSED;
 }
 
@@ -350,25 +340,7 @@ const char *ctl_user(void)
 
 enum ctl_exit ctl_find_author(struct ctl *ctl)
 {
-    Holdfast__Response *response;
-    if (ctl->has_author) {
-        return CTL_OK;
-    }
-    /* Not any node: one that is still loading tells no format, and the histories would lack the name. */
-    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    const char *name = ctl_user();
-    if (response->node_status->format >= 2) {
-        int size = snprintf(ctl->author, sizeof ctl->author, "holdfastctl (%s)", name);
-        if (size >= (int)sizeof ctl->author) {
-            str_copy(ctl->author, sizeof ctl->author, str_from("holdfastctl"));
-        }
-    }
-    ctl->has_author = true;
-    ctl_free(response);
-    return CTL_OK;
+    return ctl_open(ctl);
 }
 
 enum ctl_exit ctl_submit(struct ctl *ctl, struct command *command, struct reply *reply)
@@ -409,7 +381,6 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
     /* `payment returned` names the person itself. */
     bool signs = command_kind_has_by(command->kind) && command->kind != COMMAND_PAYMENT_RETURNED;
     enum ctl_exit rv = ctl_open(ctl);
-    rv = rv == CTL_OK && signs ? ctl_find_author(ctl) : rv;
     if (rv != CTL_OK) {
         *reply = own;
         return rv;
@@ -427,7 +398,7 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
     }
     enum client_outcome outcome = client_sync_submit(ctl->session, command, ctl->timeout_ms, reply);
     if (needs_newer_format(ctl, command, outcome)) {
-        return ctl_refuse_for_format(ctl, command_format(command));
+        return refuse_for_format(ctl, command_format(command));
     }
     if (outcome != CLIENT_OK) {
         return ctl_explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});

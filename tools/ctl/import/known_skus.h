@@ -16,8 +16,8 @@ struct known_sku {
     struct known_part *parts; /* NULL: it has stock of its own */
     size_t parts_count;
     int64_t available, reserved, sold, received, missing;
-    int64_t withheld;                   /* see withheld_of_sku */
-    int64_t shipped, on_hand, moved_ms; /* 0 before data format 9, as is stock_version */
+    int64_t withheld; /* see withheld_of_sku */
+    int64_t shipped, on_hand, moved_ms;
     uint64_t version, stock_version;
     uint64_t index; /* of the log, that these figures reflect */
 };

@@ -249,15 +249,7 @@ static void say_held_back(const struct import *m, const char *path)
 
 static void say_overlapping(const struct import *m, const char *path)
 {
-    if (m->overlapping == 0) {
-        return;
-    }
-    if (m->format < IMPORT_OVERLAP_FORMAT) {
-        ctl_say("%s: in %zu %s, both the committed units and the unshipped orders of this cluster "
-                "are subtracted. From data format %u on, they can count as the same units",
-                path, COUNTED(m->overlapping, "row"), IMPORT_OVERLAP_FORMAT);
-        ctl_hint("to keep this result, map the column with --column unavailable=HEADING");
-    } else if (!m->file.is_committed_mapped) {
+    if (m->overlapping > 0 && !m->file.is_committed_mapped) {
         ctl_say("warning: %s: in %zu %s, the committed units may belong to unshipped orders of "
                 "this cluster, so units up to that number did not change the stock. If they "
                 "belong to other orders, they can be sold twice",
@@ -294,10 +286,6 @@ static void warn_of_ignored_shipments(const struct import *m, const char *path)
 
 static enum ctl_exit apply(struct import *m, const char *path)
 {
-    enum ctl_exit rv = ctl_find_author(m->ctl);
-    if (rv != CTL_OK) {
-        return rv;
-    }
     struct first_plan *plan = keep_first_plan(m);
     size_t wanted = m->count;
     for (m->attempt = 0; m->count > 0; m->attempt++) {

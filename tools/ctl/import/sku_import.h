@@ -2,7 +2,6 @@
 #ifndef TOOLS_CTL_SKU_IMPORT_H
 #define TOOLS_CTL_SKU_IMPORT_H
 
-#include "proto/recovery/withheld.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/import/known_skus.h"
 #include "tools/ctl/import/stock_file.h"
@@ -34,7 +33,6 @@ struct import {
     struct ctl *ctl;
     struct stock_file file;
     struct known_skus known;
-    uint32_t format; /* of the cluster's data */
     size_t skus_max; /* that the cluster can ever have; 0: not known */
     struct change *changes;
     size_t count, next, done;
@@ -62,16 +60,13 @@ struct import {
     size_t overlapping;       /* rows whose committed units may be unshipped ones of this cluster */
     size_t unclear;           /* rows that need to know it */
     bool has_payments;        /* see paid_time_is_recorded */
-    enum withheld_source withheld_source;
-    int64_t *held_back; /* see import_held_back */
+    bool is_restored;         /* SKUs can have withheld units */
+    int64_t *held_back;       /* see import_held_back */
     uint32_t attempt, in_flight;
     bool ledger_away; /* it could not be read: it is not asked again */
     bool replayed, refused, stop;
     enum ctl_exit rv;
 };
-
-/* From this data format on, the committed units of a count may be unshipped orders of this cluster. */
-#define IMPORT_OVERLAP_FORMAT 5u
 
 /* The cluster remembers a delivery for 24 hours; less some for clocks that differ. */
 #define IMPORT_REMEMBERED_S (20 * 3600)

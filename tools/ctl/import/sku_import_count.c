@@ -18,8 +18,7 @@
  *
  * The other system's committed units are not part of the count. They may belong to its own orders, or to this cluster's
  * unshipped orders, which `sold` has taken off sale already. The file does not say which, so it gives a range of totals,
- * and the total moves only as far as it must to be in that range. Before data format 5 they are always subtracted: scripts of
- * release 0.2.0 rely on that, and would otherwise oversell after an upgrade.
+ * and the total moves only as far as it must to be in that range.
  *
  * An export that comes through a pipe may or may not have deducted the orders that were paid while it ran. That gives such a
  * range too.
@@ -212,7 +211,7 @@ static int64_t find_total(struct import *m, const struct change *c, int64_t held
     int64_t least = MAX(counted, 0) + shipped - held;
     int64_t most = MAX(counted + overlap, 0) + shipped - held;
     m->overlapping += most > least ? 1 : 0;
-    most = (m->format >= IMPORT_OVERLAP_FORMAT ? most : least) + maybe_shipped;
+    most += maybe_shipped;
     int64_t total = MAX(least, MIN(c->before, most));
     return counted < 0 ? MIN(total, c->before) : total;
 }

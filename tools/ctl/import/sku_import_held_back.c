@@ -1,7 +1,7 @@
 /* Reads how many units of the file's SKUs are held back for orders that a restore has lost. See proto/recovery/withheld.h.
  *
- * The ledger is read in older formats, and for --shipped-until, which needs the time at which units were withheld. If it cannot
- * be read then, the import is refused. */
+ * The SKUs report these units. Only --shipped-until also needs the time at which they were withheld, which is in the ledger.
+ * If the ledger cannot be read then, the import is refused. */
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -53,12 +53,6 @@ static void set_held_back(struct import *m, const struct known_sku *sku, int64_t
     m->held_back[sku - m->known.skus] = units;
 }
 
-static bool needs_ledger(const struct import *m, const struct known_sku *sku)
-{
-    return m->withheld_source == WITHHELD_IN_LEDGER ||
-           (sku->withheld > 0 && m->shipped_until_ms != 0);
-}
-
 /* Asks about the next row that could put held-back units on sale. */
 static void ask_next_row(struct question *q)
 {
@@ -69,7 +63,7 @@ static void ask_next_row(struct question *q)
         q->sku = known_skus_find(&m->known, row->sku);
         if (q->sku != NULL && q->sku->parts_count == 0 && row->state == STOCK_ROW_GOOD &&
             (m->file.counts || (row->received.given && row->received.value > q->sku->received))) {
-            if (needs_ledger(m, q->sku)) {
+            if (q->sku->withheld > 0 && m->shipped_until_ms != 0) {
                 q->held = (struct held_back){.after_ms = m->shipped_until_ms};
                 ask_page(q, "");
                 return;
@@ -93,10 +87,7 @@ static void take_page(struct client_call *call, enum client_outcome outcome,
     } else if (held_back_add_page(&q->held, response)) {
         ask_page(q, response->next_cursor);
     } else {
-        bool has_figure = r->import->withheld_source == WITHHELD_IN_SKU;
-        set_held_back(r->import, q->sku,
-                      has_figure ? MIN(q->sku->withheld, q->held.units_after)
-                                 : held_back_units(&q->held));
+        set_held_back(r->import, q->sku, MIN(q->sku->withheld, q->held.units_after));
         ask_next_row(q);
     }
 }
@@ -105,7 +96,7 @@ enum ctl_exit import_read_held_back(struct import *m)
 {
     free(m->held_back);
     m->held_back = check_calloc(m->known.count + 1, sizeof m->held_back[0]);
-    if (m->withheld_source == WITHHELD_NONE || m->file.adds) {
+    if (!m->is_restored || m->file.adds) {
         return CTL_OK;
     }
     uv_loop_t *loop = client_sync_loop(m->ctl->session);

@@ -1,8 +1,8 @@
 /* What the ledger of stock knows of a delivery that the cluster may have forgotten, and of a count that is older than
  * a change: see sku_import.c and sku_import_count.c.
  *
- * It is read for rows whose total changed: of deliveries one by one, for they are few. Data format 1 has no ledger,
- * and without PostgreSQL nobody can read it. Then nothing is known: of a delivery the user is told how to find out, and
+ * It is read for rows whose total changed: of deliveries one by one, for they are few. Without PostgreSQL
+ * nobody can read it. Then nothing is known: of a delivery the user is told how to find out, and
  * a count is taken as it is. */
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ enum recorded import_find_record(struct import *m, const struct change *c, int64
         .quiet = true};
     int64_t before = c->before; /* the total before the earliest change that was read */
     changes.sku = c->now->id;
-    while (m->format >= 2 && !m->ledger_away && ctl_next_page(m->ctl, &pages)) {
+    while (!m->ledger_away && ctl_next_page(m->ctl, &pages)) {
         for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__StockChange *entry = pages.items[i];
             int64_t time_s = entry->time_ms / 1000;
@@ -33,8 +33,8 @@ enum recorded import_find_record(struct import *m, const struct change *c, int64
         }
     }
     m->ledger_away = m->ledger_away || pages.rv != CTL_OK;
-    /* Changes of before data format 2 are not recorded. */
-    return m->format >= 2 && !m->ledger_away && before == 0 ? RECORDED_NOT : RECORDED_UNKNOWN;
+    /* The ledger of a cluster that began in data format 1 lacks the changes of that time. */
+    return !m->ledger_away && before == 0 ? RECORDED_NOT : RECORDED_UNKNOWN;
 }
 
 /* ---- units that were taken out since a count was written ---- */

@@ -12,6 +12,7 @@
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/import/paid_time.h"
 #include "tools/ctl/import/sku_import.h"
+#include "tools/ctl/shop/withheld_wait.h"
 #include "tools/sheet/sheet_garbled.h"
 
 #define CLOCKS_DIFFER_S (4 * 3600) /* at most: of those who export and of the cluster */
@@ -68,8 +69,7 @@ static void refuse_unclear(struct import *m, const struct change *c, int64_t rec
         " after this delivery. This row may already have been imported%s%s: %s. If it was, delete "
         "the row. If not, export a new file and enter the units there",
         c->now->id, c->before, row->received.value, row->received.value + row->add.value,
-        recorded_ms != 0 ? " at " : "", recorded_ms != 0 ? when : "",
-        m->format >= 2 ? how : "compare the total with what was delivered");
+        recorded_ms != 0 ? " at " : "", recorded_ms != 0 ? when : "", how);
 }
 
 /* As above, but the cluster may have forgotten the delivery. The ledger tells whether it can have come in so long
@@ -254,13 +254,6 @@ static void plan_row(struct import *m, struct stock_row *row)
         plan_row_with_parts(m, row, now);
         return;
     }
-    if (now == NULL && m->format < 2 && !str_is_identifier(row->sku, ID_SIZE_MAX)) {
-        stock_row_fault(
-            &m->file, row,
-            "'%.*s' has characters that need data format 2 (holdfastctl cluster format)",
-            (int)row->sku.len, row->sku.ptr);
-        return;
-    }
     if (now == NULL && !new_id_is_good(row->sku)) {
         stock_row_fault(&m->file, row, "'%.*s' is not a valid SKU: " NEW_ID_RULE, (int)row->sku.len,
                         row->sku.ptr);
@@ -376,9 +369,7 @@ static enum ctl_exit read_status(struct import *m)
     enum ctl_exit rv = ctl_read_status(m->ctl, CLIENT_TARGET_LEADER, &response);
     if (rv == CTL_OK) {
         const Holdfast__NodeStatusResult *status = response->node_status;
-        m->format = status->format;
         m->has_payments = paid_time_is_recorded(status);
-        m->withheld_source = withheld_source_of(status);
         for (size_t i = 0; i < status->n_limits; i++) {
             if (strcmp(status->limits[i]->name, "skus_max") == 0) {
                 m->skus_max = status->limits[i]->max;
@@ -390,33 +381,15 @@ static enum ctl_exit read_status(struct import *m)
     return rv;
 }
 
-/* For a leader of an earlier release, whose status lacks the limits. Its metrics may lack this one too: 0 then. Credentials
- * for stock work may not read metrics, but such a leader knows no credentials. */
-static enum ctl_exit read_skus_max(struct import *m)
-{
-    static const char name[] = "\nholdfast_skus_max ";
-    Holdfast__Response *response;
-    enum ctl_exit rv = ctl_ask(m->ctl, ASK(METRICS, NULL, CLIENT_TARGET_LEADER), &response);
-    if (rv == CTL_OK) {
-        const char *found = response->body_case == HOLDFAST__RESPONSE__BODY_METRICS
-                                ? strstr(response->metrics, name)
-                                : NULL;
-        m->skus_max = found != NULL ? strtoull(found + sizeof name - 1, NULL, 10) : 0;
-        ctl_free(response);
-    }
-    return rv;
-}
-
 /* A SKU is there for good, so a column of serial numbers would take the room of all products to come. */
-static enum ctl_exit refuse_too_many(struct import *m)
+static void refuse_too_many(struct import *m)
 {
     size_t created = 0;
     for (size_t i = 0; i < m->count; i++) {
         created += m->changes[i].now == NULL ? 1 : 0;
     }
-    enum ctl_exit rv = created > 0 && m->skus_max == 0 ? read_skus_max(m) : CTL_OK;
     size_t free = m->skus_max > m->known.count ? m->skus_max - m->known.count : 0;
-    if (rv == CTL_OK && m->skus_max != 0 && created > free) {
+    if (m->skus_max != 0 && created > free) {
         stock_file_fault(
             &m->file, 0,
             "the file has %zu new SKUs, and the cluster has room for %zu more (skus-max is %zu). "
@@ -424,12 +397,13 @@ static enum ctl_exit refuse_too_many(struct import *m)
             "such as serial numbers. If the file is correct, raise skus-max first",
             created, free, m->skus_max);
     }
-    return rv;
 }
 
 enum ctl_exit import_plan(struct import *m)
 {
     enum ctl_exit rv = read_status(m);
+    /* A delivery only adds its own units, so it does not depend on the withheld ones. */
+    rv = rv == CTL_OK && !m->file.adds ? withheld_wait(m->ctl, &m->is_restored) : rv;
     rv = rv == CTL_OK ? known_skus_read(m->ctl, CLIENT_TARGET_LEADER, 0, &m->known) : rv;
     if (rv != CTL_OK) {
         return rv;
@@ -455,10 +429,7 @@ enum ctl_exit import_plan(struct import *m)
             plan_row(m, row);
         }
     }
-    rv = refuse_too_many(m);
-    if (rv != CTL_OK) {
-        return rv;
-    }
+    refuse_too_many(m);
     if (m->unanchored > 0 && !m->file.has_received) {
         stock_file_fault(&m->file, 0,
                          "the file has a column add but no column received with the previous "
@@ -478,7 +449,7 @@ enum ctl_exit import_plan(struct import *m)
         return CTL_REFUSED;
     }
     /* A file of before the pallet fell would bring its units back. */
-    if (m->file.counts && m->counted_at_ms == 0 && m->written_ms != 0 && m->format >= 2) {
+    if (m->file.counts && m->counted_at_ms == 0 && m->written_ms != 0) {
         import_leave_overtaken(m);
     }
     return CTL_OK;

@@ -59,7 +59,7 @@ static void stop(struct import *m, enum client_outcome outcome)
     if (m->stop) {
         return; /* said once */
     }
-    bool refused = outcome == CLIENT_LOW_SPACE || outcome == CLIENT_UNSUPPORTED;
+    bool refused = outcome == CLIENT_LOW_SPACE;
     m->stop = true;
     m->rv = outcome == CLIENT_UNKNOWN     ? CTL_UNKNOWN
             : outcome == CLIENT_MALFORMED ? CTL_USAGE
@@ -71,9 +71,7 @@ static void stop(struct import *m, enum client_outcome outcome)
             : outcome == CLIENT_QUEUE_FULL ? "the leader's queue is full"
             : outcome == CLIENT_MALFORMED
                 ? "a value is outside the limits in docs/reference/limits.md"
-            : outcome == CLIENT_UNSUPPORTED ? "a SKU has characters that need data format 2 "
-                                              "(holdfastctl cluster format)"
-                                            : "no leader responds");
+                : "no leader responds");
 }
 
 static void submit(struct flight *f, bool put)

@@ -13,11 +13,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/format_rules.h"
 #include "tools/ctl/import/sku_import.h"
 #include "tools/ctl/shop/stock_confirm.h"
-
-#define SHELF_FORMAT ((unsigned)rule_format(RULE_SHELF_IS_KNOWN))
 
 /* The time is resolved before the file is read, because an export through a pipe may take long. */
 enum ctl_exit import_read_counted_at(struct import *m)
@@ -51,14 +48,6 @@ enum ctl_exit import_read_counted_at(struct import *m)
 
 enum ctl_exit import_check_shelf(struct import *m, const Holdfast__NodeStatusResult *status)
 {
-    if (status->format < SHELF_FORMAT) {
-        ctl_print_problem(m->ctl, PROBLEM_UNSUPPORTED);
-        ctl_say("--counted-at needs data format %u, and the cluster has an older one",
-                SHELF_FORMAT);
-        ctl_hint("upgrade all nodes and gateways, then: holdfastctl cluster format raise --to %u",
-                 SHELF_FORMAT);
-        return CTL_REFUSED;
-    }
     if (status->on_hold_since_ms != 0 || status->history_hold) {
         ctl_print_problem(m->ctl, PROBLEM_ON_HOLD);
         ctl_say("the cluster is on hold and its time stands still, so it cannot tell which SKUs "
@@ -152,11 +141,11 @@ static enum ctl_exit read_new_versions(struct import *m)
 
 static enum ctl_exit send_counts(struct import *m)
 {
-    m->rv = ctl_find_author(m->ctl);
+    m->rv = CTL_OK;
     for (size_t i = 0; i < m->count; i++) {
         m->is_creating = m->is_creating || m->changes[i].put;
     }
-    if (m->rv == CTL_OK && m->is_creating) {
+    if (m->is_creating) {
         import_send(m);
         m->rv = m->rv == CTL_OK ? read_new_versions(m) : m->rv;
     }
@@ -188,8 +177,7 @@ static json_t *report_outdated(const struct import *m, const char *path)
     }
     if (json_array_size(skus) > 0) {
         ctl_hint("a new export or count for the outdated rows. All SKUs also count as moved when "
-                 "the cluster is raised to data format %u, and when a hold ends",
-                 SHELF_FORMAT);
+                 "a hold ends, and after an upgrade from a release before 0.7.0");
     }
     return skus;
 }

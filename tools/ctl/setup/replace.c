@@ -199,7 +199,7 @@ static void describe_revocation(struct setup *s, struct text *t)
     }
 }
 
-/* A cluster in an older data format cannot revoke, and must get its host back nevertheless. */
+/* If a revocation fails, the cluster must get its host back nevertheless. */
 static bool revoke_credentials(struct setup *s)
 {
     const struct replacement *r = replacement_of(s);

@@ -227,7 +227,6 @@ bool steps_lack_local_database(struct setup *s)
 
 /* ---- the schema and the data directory ---- */
 
-/* Without the schema, a cluster would begin in the oldest data format. */
 static void describe_schema(struct setup *s, struct text *t)
 {
     if (is_new(s) && founds_cluster(s) && s->database != DATABASE_NONE) {

@@ -33,15 +33,10 @@ static enum ctl_exit check_cluster(struct shipment_import *m)
         return rv;
     }
     const Holdfast__NodeStatusResult *leader = response->node_status;
-    uint32_t format = command_format(&(struct command){.kind = COMMAND_SHIPPED_IMPORT});
-    bool is_too_old = leader->format < format;
     bool is_future = m->before_ms > MAX(leader->time_ms, ctl->now_ms);
     m->has_database = !leader->no_database;
     m->has_persister = paid_time_is_recorded(leader);
     ctl_free(response);
-    if (is_too_old) {
-        return ctl_refuse_for_format(ctl, format);
-    }
     if (!ctl_may(ctl, command_kind_senders(COMMAND_SHIPPED_IMPORT))) {
         return ctl_explain_outcome(ctl, CLIENT_FORBIDDEN, STR_LITERAL(""));
     }

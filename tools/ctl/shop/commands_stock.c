@@ -46,7 +46,7 @@ static const struct ctl_command rows[] = {
      "allows.\n"
      "\n"
      "The units on hand are those that should be on the shelf: received + withheld - shipped.\n"
-     "The stock version changes whenever the shelf moves. Older data formats have neither.",
+     "The stock version changes whenever the shelf moves.",
      "holdfastctl sku get phone-x\n"
      "holdfastctl sku get phone-x -o json\n",
      OPERANDS(SKU_OPERAND), READS(GET_SKU, SKU_COLUMNS)},

@@ -65,12 +65,10 @@ static void report_deduction(json_t *record, const struct reply *r)
 
 static void print_refund(struct ctl *ctl, const struct reply *r)
 {
-    /* Under format 1 an order is refunded once, and whole. */
-    int64_t all = r->refunded_amount != 0 ? r->refunded_amount : r->amount;
     json_t *record = record_of_reply(r);
     json_object_set_new(record, "amount", json_integer(r->amount));
     json_object_set_new(record, "refunded_now", json_integer(r->amount));
-    json_object_set_new(record, "refunded_amount", json_integer(all));
+    json_object_set_new(record, "refunded_amount", json_integer(r->refunded_amount));
     report_deduction(record, r);
     ctl_print_reply(ctl,
                     "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
@@ -148,19 +146,15 @@ static enum ctl_exit check_payment(struct ctl *ctl, const Holdfast__Order *o,
 }
 
 /* Looks for a payment in the list of those to return: *found, within pages->page, which is the caller's; NULL: it is not
- * there. *has_list false: the cluster's format has none, and then nothing is known of any payment. */
+ * there. */
 static enum ctl_exit find_payment(struct ctl *ctl, const char *id, struct ctl_pages *pages,
-                                  bool *has_list, const Holdfast__Payment **found)
+                                  const Holdfast__Payment **found)
 {
     while (*found == NULL && ctl_next_page(ctl, pages)) {
-        *has_list = true;
         for (size_t i = 0; i < pages->count; i++) {
             const Holdfast__Payment *p = pages->items[i];
             *found = strcmp(p->id, id) == 0 ? p : *found;
         }
-    }
-    if (pages->rv != CTL_OK && pages->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED) {
-        return CTL_OK;
     }
     if (pages->rv != CTL_OK) {
         ctl_say("cannot read the list of payments to refund: %s", pages->wrong);
@@ -341,8 +335,7 @@ static enum ctl_exit pay_lost_order(struct ctl *ctl, struct command *command, co
                                     struct ctl_pages *pages)
 {
     const Holdfast__Payment *listed = NULL;
-    bool has_list = false;
-    enum ctl_exit rv = find_payment(ctl, id, pages, &has_list, &listed);
+    enum ctl_exit rv = find_payment(ctl, id, pages, &listed);
     bool is_listed = listed != NULL;
     ctl_free(pages->page);
     if (rv != CTL_OK) {
@@ -378,7 +371,6 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
     }
     Holdfast__Response *response;
     const Holdfast__Payment *listed = NULL;
-    bool has_list = false;
     Holdfast__List list = HOLDFAST__LIST__INIT;
     struct ctl_pages pages = {
         .question = {HOLDFAST__REQUEST__BODY_LIST_PAYMENTS, &list, CLIENT_TARGET_LEADER},
@@ -401,10 +393,10 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
     if (rv == CTL_OK && overrules) {
         rv = name_late_payment(ctl, id, late_id, &command);
     }
-    rv = rv == CTL_OK && id != NULL ? find_payment(ctl, id, &pages, &has_list, &listed) : rv;
+    rv = rv == CTL_OK && id != NULL ? find_payment(ctl, id, &pages, &listed) : rv;
     rv = rv == CTL_OK && listed != NULL ? check_listed(ctl, o, id, listed) : rv;
     rv = rv == CTL_OK ? check_payment(ctl, o, &command) : rv;
-    bool is_new = has_list && listed == NULL && is_payable(o);
+    bool is_new = id != NULL && listed == NULL && is_payable(o);
     ctl_free(pages.page);
     ctl_free(response);
     rv = rv == CTL_OK ? pay(ctl, &command, id, is_new) : rv;
@@ -487,7 +479,7 @@ static void append_units_beyond(struct text *t, const Holdfast__Order *o,
 }
 
 /* A hand-over takes all units from their owner, also those that --line omits. It asks no question, because scripts
- * of earlier releases run at terminals too. The cluster explains what cannot be exchanged. */
+ * run at terminals too. The cluster explains what cannot be exchanged. */
 static void announce_hand_over(struct ctl *ctl, const Holdfast__Order *o, const struct command *c)
 {
     const char *taker = ctl_text(ctl, "user");
@@ -587,8 +579,7 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     if (rv == CTL_OK && command.order_describe.given == 0 && texts_only) {
         return ctl_usage(ctl, "nothing to change: give at least one option, such as --note");
     }
-    if (texts_only &&
-        command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) { /* every format has that */
+    if (texts_only && command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) {
         struct str reference = command.order_describe.reference;
         command = (struct command){.kind = COMMAND_ORDER_REFERENCE,
                                    .order_reference = {.order = order, .reference = reference}};

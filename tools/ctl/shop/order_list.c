@@ -3,34 +3,9 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "tools/ctl/core/ctl.h"
 
 #define REDACTED_COLUMNS "id=ORDER, status, lines:ordered, created_at=CREATED, lines:held=HOLDS"
-
-static bool has_status(const Holdfast__List *list, const char *name)
-{
-    bool found = list->n_statuses == 0;
-    for (size_t i = 0; i < list->n_statuses; i++) {
-        found = found || strcmp(name, order_status_name(list->statuses[i])) == 0;
-    }
-    return found;
-}
-
-/* Nodes of the first release ignore these filters. */
-static bool is_wanted(const void *body, const json_t *record)
-{
-    const Holdfast__List *list = body;
-    const char *reference = json_string_value(json_object_get(record, "reference"));
-    int64_t created_ms = 0;
-    const char *status = json_string_value(json_object_get(record, "status"));
-    const char *created_at = json_string_value(json_object_get(record, "created_at"));
-    (void)clock_parse_rfc3339(str_from(created_at), &created_ms);
-    return has_status(list, status) &&
-           (list->reference[0] == '\0' ||
-            (reference != NULL && strcmp(reference, list->reference) == 0)) &&
-           created_ms >= list->from_ms && (list->to_ms == 0 || created_ms < list->to_ms);
-}
 
 /* --status: each once, however often it is given. */
 static void read_statuses(const struct ctl_value *given, Holdfast__List *list)
@@ -67,8 +42,6 @@ static json_t *make_redacted_record(const void *message)
 static enum ctl_exit print_orders(struct ctl *ctl, Holdfast__List *body)
 {
     bool is_about_shelf = ctl_given(ctl, "sku") || ctl_given(ctl, "unshipped");
-    bool filters = ctl_given(ctl, "status") || ctl_given(ctl, "from") || ctl_given(ctl, "to") ||
-                   ctl_given(ctl, "reference");
     /* The node would ignore these in a redacted list, so the request stays one that it refuses. */
     bool filters_hidden =
         ctl_given(ctl, "sale") || ctl_given(ctl, "user") || ctl_given(ctl, "reference");
@@ -79,7 +52,6 @@ static enum ctl_exit print_orders(struct ctl *ctl, Holdfast__List *body)
     const struct ctl_listing listing = {.question = {HOLDFAST__REQUEST__BODY_LIST_ORDERS, body,
                                                      CTL_TARGET_CHOSEN, .redacted = is_redacted},
                                         .columns = text_cstring(&columns),
-                                        .keep = filters ? is_wanted : NULL,
                                         .make_record = is_redacted ? make_redacted_record : NULL};
     enum ctl_exit rv = ctl_print_listing(ctl, &listing);
     text_close(&columns);

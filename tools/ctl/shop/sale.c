@@ -71,8 +71,8 @@ enum ctl_exit sale_clear_run(struct ctl *ctl)
     }
     if (rv == CTL_OK) {
         sale_print_changed(ctl, id, &reply);
-        ctl_say("to repeat the rehearsal, use new payment ids (and before data format 4, new "
-                "idempotency keys): old ones return their original responses");
+        ctl_say("to repeat the rehearsal, use new payment ids: old ones return their original "
+                "responses");
         ctl_hint("holdfastctl sale resume %s", shell_word(id));
     }
     return rv;

@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "proto/command/catalogue.h"
-#include "proto/format_rules.h"
 
 #define OWN_SKU                                                                                    \
     "To keep units for a drop, set a floor with 'sku put', or give it a SKU that your back end "   \
@@ -39,7 +38,7 @@ void sale_catalogue_warn(struct ctl *ctl, const struct command_sale *sale)
     while (found == NULL && ctl_next_page(ctl, &pages)) {
         found = pages.count > 0 ? pages.items[0] : NULL;
     }
-    if (found != NULL && found->catalogue) { /* older nodes ignore the filter */
+    if (found != NULL) {
         ctl_say(
             "warning: carts of the catalogue sale %s can take this sale's units, even before it "
             "opens, during a pause or before its draw. " OWN_SKU,
@@ -84,16 +83,9 @@ enum ctl_exit sale_catalogue_check_lines(struct ctl *ctl, const struct command_l
     if (!command_lines_need_catalogue(lines, count)) {
         return CTL_OK;
     }
-    Holdfast__Response *response = NULL;
-    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
-    if (rv != CTL_OK) {
+    enum ctl_exit rv = ctl_open(ctl);
+    if (rv != CTL_OK || !names_ordinary_sale(ctl)) {
         return rv;
-    }
-    const Holdfast__NodeStatusResult *leader = response->node_status;
-    bool has_none = leader->ready && !format_has_rule(leader->format, RULE_CATALOGUE_SALES);
-    ctl_free(response);
-    if (!has_none && !names_ordinary_sale(ctl)) {
-        return CTL_OK;
     }
     if (count <= OFFERED_LINES_MAX) {
         return ctl_usage(ctl, "only a catalogue sale accepts --price");

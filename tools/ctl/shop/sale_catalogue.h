@@ -11,7 +11,7 @@ const char *sale_catalogue_foreign_flag(const struct ctl *ctl, const struct comm
 /* Says that carts can take the units of drops, if the sale is a catalogue or the cluster has one. A failed read is ignored. */
 void sale_catalogue_warn(struct ctl *ctl, const struct command_sale *sale);
 /* Prices and more than 16 order lines are a usage error if the command's sale or order is known to be no catalogue's. That
- * comes before any refusal by the cluster, as it did before there were catalogues. */
+ * comes before any refusal by the cluster. */
 enum ctl_exit sale_catalogue_check_lines(struct ctl *ctl, const struct command_line *lines,
                                          uint32_t count);
 

@@ -341,32 +341,6 @@ static enum ctl_exit refuse_incomplete(struct ctl *ctl)
     return CTL_REFUSED;
 }
 
-/* Before data format 6, nobody can wait for a SKU with several different parts, so the fastest order gets it. */
-static void warn_of_kits(struct ctl *ctl, const struct command_sale *sale)
-{
-    Holdfast__Response *response = NULL;
-    const char *wrong;
-    bool is_older = ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response,
-                                            &wrong) == CTL_OK &&
-                    response->node_status->format == 5; /* which introduced parts */
-    ctl_free(response);
-    for (uint32_t i = 0; is_older && i < sale->offers_count; i++) {
-        char id[ID_SIZE_MAX + 1];
-        Holdfast__GetSku get = HOLDFAST__GET_SKU__INIT;
-        CHECK(str_copy(id, sizeof id, sale->offers[i].sku));
-        get.id = id;
-        response = NULL;
-        enum ctl_exit rv =
-            ctl_ask_quietly(ctl, ASK(GET_SKU, &get, CLIENT_TARGET_LEADER), &response, &wrong);
-        if (rv == CTL_OK && response->skus->items[0]->n_parts > 1) {
-            ctl_say("warning: %s has several parts, so in data format 5 nobody can enter the "
-                    "waiting line or draw for it, and the fastest orders get it",
-                    id);
-        }
-        ctl_free(response);
-    }
-}
-
 /* Whether it names only what a closed sale can tighten. Such a command can be repeated, while any other is refused. */
 static bool names_only_ends(const struct wish *w)
 {
@@ -411,7 +385,7 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     }
     struct reply reply = {0};
     if (rv == CTL_OK && present != NULL && !expected && !incomplete &&
-        (present->phase != SALE_CLOSED || (names_only_ends(w) && closed_sales_can_change(ctl))) &&
+        (present->phase != SALE_CLOSED || names_only_ends(w)) &&
         sale_definition_equal(sale, &old)) {
         reply = (struct reply){.version = present->version, /* as it shall be */
                                .sale_phase = (uint8_t)present->phase,
@@ -435,9 +409,6 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     }
     if (rv == CTL_OK && reply.sale_phase != SALE_CLOSED && (!sale->catalogue || present == NULL)) {
         sale_catalogue_warn(ctl, sale);
-    }
-    if (rv == CTL_OK && sale->allocation != ALLOCATION_FIRST_COME) {
-        warn_of_kits(ctl, sale);
     }
     if (rv == CTL_OK) {
         sale_warnings_print(ctl, &old, sale, &reply);

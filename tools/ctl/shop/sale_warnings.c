@@ -3,7 +3,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/format_rules.h"
 #include "tools/ctl/core/shell.h"
 
 #define LONG_SALE_MS    (90 * INT64_C(86400000))
@@ -57,17 +56,6 @@ static void warn_of_cheaper_sales(struct ctl *ctl, const char *id)
     ctl_free(response);
 }
 
-bool closed_sales_can_change(struct ctl *ctl)
-{
-    Holdfast__Response *response = NULL;
-    const char *wrong = NULL;
-    bool can = ctl_read_status_quietly(ctl, CLIENT_TARGET_LEADER, ctl->timeout_ms, &response,
-                                       &wrong) == CTL_OK &&
-               format_has_rule(response->node_status->format, RULE_CLOSED_SALE_CAN_TIGHTEN);
-    ctl_free(response);
-    return can;
-}
-
 void sale_warnings_print(struct ctl *ctl, const struct command_sale *before,
                          const struct command_sale *sale, const struct reply *reply)
 {
@@ -85,8 +73,7 @@ void sale_warnings_print(struct ctl *ctl, const struct command_sale *before,
     if (has_new_closing) {
         warn_of_far_closing(id, sale, reply->time_ms);
     }
-    /* In older formats the advice would be refused, and the leader may not know the filter. */
-    if (!is_closed && closed_sales_can_change(ctl)) {
+    if (!is_closed) {
         warn_of_cheaper_sales(ctl, id);
     }
 }

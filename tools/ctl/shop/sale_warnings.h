@@ -5,9 +5,6 @@
 #include "proto/command/command.h"
 #include "tools/ctl/core/ctl.h"
 
-/* Whether the cluster's data format is known to let a closed sale be tightened. */
-bool closed_sales_can_change(struct ctl *ctl);
-
 /* Called after the sale was put. before: its former definition, zeroed for a new sale. */
 void sale_warnings_print(struct ctl *ctl, const struct command_sale *before,
                          const struct command_sale *sale, const struct reply *reply);

@@ -21,12 +21,6 @@ void sku_print_reply(struct ctl *ctl, const char *id, const struct reply *r, jso
                     r);
 }
 
-/* A data format without floors must refuse even a floor of 0. */
-static bool has_floor(const Holdfast__Sku *sku, int64_t floor)
-{
-    return sku->stock_version != 0 && sku->floor == floor;
-}
-
 /* The attempt `number`, from 1, to put a SKU whose title stays: with the version that the title was read with, so
  * that nobody's new title is taken back. *again: somebody was faster. */
 static enum ctl_exit put_with_present_title(struct ctl *ctl, const struct command *wanted,
@@ -46,7 +40,7 @@ static enum ctl_exit put_with_present_title(struct ctl *ctl, const struct comman
         command.sku_put.expected_version = present != NULL ? present->version : 0;
     }
     if (present != NULL && !chosen && command.sku_put.parts.count == 0 &&
-        (!command.sku_put.sets_floor || has_floor(present, command.sku_put.floor)) &&
+        (!command.sku_put.sets_floor || command.sku_put.floor == present->floor) &&
         (!command.sku_put.sets_low_units || command.sku_put.low_units == present->low_units)) {
         *reply = (struct reply){.available = present->available, /* as it shall be */
                                 .reserved = present->reserved,
@@ -125,8 +119,7 @@ enum ctl_exit sku_adjust(struct ctl *ctl)
     if (rv == CTL_OK) {
         sku_print_reply(ctl, id, &reply, NULL);
     } else if (rv == CTL_REFUSED && reply.result == RESULT_INSUFFICIENT_STOCK &&
-               command.stock_adjust.delta < 0 &&
-               command.stock_adjust.by.len > 0) { /* format 1 has neither names nor write-offs */
+               command.stock_adjust.delta < 0) {
         ctl_hint("if the units are lost or damaged: holdfastctl sku write-off %s %" PRId64,
                  shell_word(id), -command.stock_adjust.delta);
     }

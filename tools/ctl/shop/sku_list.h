@@ -1,4 +1,4 @@
-/* sku_list: `sku list` and `sku changes`. A node of an earlier release ignores their filters, and is then refused. */
+/* sku_list: `sku list` and `sku changes`. */
 #ifndef TOOLS_CTL_SKU_LIST_H
 #define TOOLS_CTL_SKU_LIST_H
 

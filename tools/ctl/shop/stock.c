@@ -5,69 +5,29 @@
 #include "proto/command/command.h"
 #include "proto/command/dated_count.h"
 #include "proto/credential.h"
-#include "proto/recovery/held_back.h"
 #include "proto/recovery/withheld.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/shop/stock_confirm.h"
+#include "tools/ctl/shop/withheld_wait.h"
 
-static enum ctl_exit read_withheld_from_ledger(struct ctl *ctl, const char *id, int64_t *withheld)
+/* Leaves *withheld unchanged if the SKU has no withheld units. The count itself reports a SKU that does not exist. */
+static enum ctl_exit read_withheld(struct ctl *ctl, const char *id, int64_t *withheld)
 {
-    struct held_back held = {0};
-    bool more = true;
-    Holdfast__ListStockChanges body = HOLDFAST__LIST_STOCK_CHANGES__INIT;
-    struct ctl_pages pages = {
-        .question = {HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &body, CLIENT_TARGET_LEADER},
-        .quiet = true};
-    body.sku = ctl_lend(id);
-    body.limit = HELD_BACK_PAGE_ITEMS;
-    body.held_back = true;
-    while (more && ctl_next_page(ctl, &pages)) {
-        more = held_back_add_page(&held, pages.page);
+    bool is_restored = false;
+    enum ctl_exit rv = withheld_wait(ctl, &is_restored);
+    if (rv != CTL_OK || !is_restored) {
+        return rv;
     }
-    ctl_free(pages.page);
-    if (pages.rv == CTL_OK || held_back_has_no_ledger(pages.status)) {
-        *withheld = held_back_units(&held);
-        return CTL_OK;
-    }
-    ctl_say("this cluster was restored, and the stock history cannot be read from PostgreSQL: "
-            "the count may include units that are held back for lost orders");
-    if (ctl_given(ctl, "unshipped")) {
-        return CTL_OK;
-    }
-    ctl_hint("--unshipped N, where N is the number of units of paid and lost orders that are on "
-             "the shelf");
-    return CTL_UNREACHABLE;
-}
-
-/* The count itself reports a SKU that does not exist. */
-static enum ctl_exit read_withheld_from_sku(struct ctl *ctl, const char *id, int64_t *withheld)
-{
     Holdfast__GetSku body = HOLDFAST__GET_SKU__INIT;
     Holdfast__Response *response;
     body.id = ctl_lend(id);
-    enum ctl_exit rv = ctl_find(ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), &response);
+    rv = ctl_find(ctl, ASK(GET_SKU, &body, CLIENT_TARGET_LEADER), &response);
     if (rv == CTL_OK && response != NULL) {
         *withheld = withheld_of_sku(response->skus->items[0]);
         ctl_free(response);
     }
     return rv;
-}
-
-/* Leaves *withheld unchanged if the SKU has no withheld units, or they cannot be read. */
-static enum ctl_exit read_withheld(struct ctl *ctl, const char *id, int64_t *withheld)
-{
-    Holdfast__Response *status;
-    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &status);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    enum withheld_source source = withheld_source_of(status->node_status);
-    ctl_free(status);
-    if (source == WITHHELD_IN_SKU) {
-        return read_withheld_from_sku(ctl, id, withheld);
-    }
-    return source == WITHHELD_IN_LEDGER ? read_withheld_from_ledger(ctl, id, withheld) : CTL_OK;
 }
 
 /* Takes the held-back units out of the command, and says so. *units is their number. */
@@ -173,7 +133,9 @@ static enum ctl_exit count_on_hand(struct ctl *ctl)
     command.stock_count.stock_version = ctl_value(ctl, "stock-version")->u64;
     command.stock_count.reason = ctl_str(ctl, "reason");
     struct reply reply;
-    enum ctl_exit rv = stock_confirm_command(ctl, &command);
+    bool is_restored = false;
+    enum ctl_exit rv = withheld_wait(ctl, &is_restored);
+    rv = rv == CTL_OK ? stock_confirm_command(ctl, &command) : rv;
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv != CTL_OK) {
         return rv;

@@ -30,14 +30,12 @@ static bool is_listed(const json_t *skus, const char *id)
 
 static json_t *make_record(const Holdfast__Sku *sku, const struct level *level)
 {
-    json_t *record = ctl_fields(sku, "id, available, reserved, missing");
-    json_object_set_new(record, "on_hand",
-                        sku->stock_version != 0 ? json_integer(sku->on_hand) : json_null());
+    json_t *record = ctl_fields(sku, "id, available, reserved, missing, on_hand");
     json_object_set_new(record, "stock", json_string(level->name));
     return record;
 }
 
-/* Returns false if the node does not answer, or is too old to filter. */
+/* Returns false if the node does not answer. */
 static bool search_level(struct ctl *ctl, uint64_t target, const struct level *level, json_t *stock)
 {
     json_t *skus = json_object_get(stock, "skus");
@@ -48,11 +46,8 @@ static bool search_level(struct ctl *ctl, uint64_t target, const struct level *l
     struct ctl_pages pages = {.question = {HOLDFAST__REQUEST__BODY_LIST_SKUS, &list, target},
                               .quiet = true};
     size_t found = 0;
-    bool is_filtered = true;
-    for (size_t n = 0;
-         is_filtered && found <= SKUS_MAX && n < PAGES_MAX && ctl_next_page(ctl, &pages); n++) {
-        is_filtered = pages.page->skus->filtered;
-        for (size_t i = 0; is_filtered && i < pages.count; i++) {
+    for (size_t n = 0; found <= SKUS_MAX && n < PAGES_MAX && ctl_next_page(ctl, &pages); n++) {
+        for (size_t i = 0; i < pages.count; i++) {
             const Holdfast__Sku *sku = pages.items[i];
             if (!is_listed(skus, sku->id) && found++ < SKUS_MAX) {
                 json_array_append_new(skus, make_record(sku, level));
@@ -63,7 +58,7 @@ static bool search_level(struct ctl *ctl, uint64_t target, const struct level *l
         json_array_append_new(json_object_get(stock, "more"), json_string(level->name));
     }
     ctl_free(pages.page);
-    return pages.rv == CTL_OK && is_filtered;
+    return pages.rv == CTL_OK;
 }
 
 json_t *top_read_stock(struct ctl *ctl, uint64_t target)
