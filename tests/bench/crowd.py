@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures what a crowd costs: people who refresh, and clients that behave badly.
 
-Usage: tests/bench/crowd.py [--build DIR] [--rounds N] [--seconds N] [--short] [reads] [storm] [refusals] [clients] [pages]
+Usage: tests/bench/crowd.py [--build DIR] [--rounds N] [--seconds N] [--short] [reads] [storm] [refusals] [clients]
 
 Without names: all. --short: a moment of each, which shows that it works, not how fast. Compared runs take turns, and each
 figure is the median of their ratios. A cluster of its own is started and removed. Nothing else should run on the machine
@@ -9,7 +9,6 @@ meanwhile.
 """
 import argparse
 import contextlib
-import json
 import os
 import pathlib
 import re
@@ -124,10 +123,10 @@ def gateway(c: Cluster) -> pathlib.Path:
     return pathlib.Path(f"/proc/{c.state['processes']['gateway']['pid']}")
 
 
-def memory_mb(c: Cluster, name: str = "VmRSS") -> float:
+def memory_mb(c: Cluster) -> float:
     """Of the gateway, now; VmHWM: at most so far."""
     status = (gateway(c) / "status").read_text()
-    found = re.search(name + r":\s+(\d+) kB", status)
+    found = re.search(r"VmRSS:\s+(\d+) kB", status)
     assert found is not None
     return int(found[1]) / 1000
 
@@ -173,34 +172,7 @@ def clients(c: Cluster, a: argparse.Namespace) -> None:
     print(f"    the gateway's memory grew by {max(grown):.0f} MB at most", flush=True)
 
 
-def processor_s(c: Cluster, kind: str) -> float:
-    """What all processes of this kind have used so far."""
-    ticks = 0
-    for name, process in c.state["processes"].items():
-        if name.startswith(kind):
-            fields = pathlib.Path(f"/proc/{process['pid']}/stat").read_text().rpartition(")")[2].split()
-            ticks += int(fields[11]) + int(fields[12])
-    return ticks / os.sysconf("SC_CLK_TCK")
-
-
-def pages(c: Cluster, a: argparse.Namespace) -> None:
-    """Sale pages through the opening of a sale for which all of them press the button."""
-    kinds = ("gateway", "node")
-    (gateway(c) / "clear_refs").write_text("5")  # forgets the most memory so far: that was of the parts before
-    before, memory = [processor_s(c, kind) for kind in kinds], memory_mb(c)
-    done = subprocess.run([c.bench, "pages", "--state", f"{c.dir}/demo.json", "--pages", str(a.pages), "--addresses", "500",
-                           "--quiet", "--json"], stdout=subprocess.PIPE, text=True, timeout=600)
-    if done.returncode != 0:
-        sys.exit(f"WRONG: holdfast-bench pages ended with status {done.returncode}\n{done.stdout}")
-    found = json.loads(done.stdout)
-    used = [processor_s(c, kind) - s for kind, s in zip(kinds, before)]
-    print(f"{a.pages} open pages: {found['troubled']} troubles shown; orders p50 {found['order_p50_ms']:.0f}, p99 "
-          f"{found['order_p99_ms']:.0f} ms; all know what became of theirs {found['all_know_ms'] / 1000:.1f} s after the "
-          f"opening\n    processor time for {found['asks']} questions and {a.pages} orders: gateway {used[0]:.1f} s, "
-          f"nodes {used[1]:.1f} s; the gateway's memory grew by {memory_mb(c, 'VmHWM') - memory:.0f} MB", flush=True)
-
-
-PARTS = {"reads": reads, "storm": storm, "refusals": refusals, "clients": clients, "pages": pages}
+PARTS = {"reads": reads, "storm": storm, "refusals": refusals, "clients": clients}
 
 
 def main() -> None:
@@ -208,7 +180,6 @@ def main() -> None:
     parser.add_argument("--build", type=pathlib.Path, default=TOP / "build-demo")
     parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--pages", type=int, default=10000)
     parser.add_argument("--short", action="store_true")
     parser.add_argument("parts", nargs="*", default=[])
     a = parser.parse_args()
@@ -217,7 +188,6 @@ def main() -> None:
     a.refusals_rate = 1000 if a.short else 20000
     if a.short:
         Sizes.shorten(a)
-        a.pages = 50
     unknown = set(a.parts) - set(PARTS)
     if unknown:
         sys.exit(f"no part {', '.join(unknown)}: {', '.join(PARTS)}")

@@ -66,9 +66,8 @@ class Cluster:
             key = pathlib.Path(self.dir, "secrets/cluster-key")
             key.touch(0o600)
             key.write_text(os.urandom(32).hex())
-        # The backup has a benchmark of its own, and earlier releases have none.
-        usage = subprocess.run([self.ctl, "demo", "up", "--help"], stdout=subprocess.PIPE, text=True, check=True).stdout
-        self.demo = Demo(self.ctl, self.dir, "--node-config", config, *["--no-backup"] * ("--no-backup" in usage), *options).up()
+        # The backup has a benchmark of its own.
+        self.demo = Demo(self.ctl, self.dir, "--node-config", config, "--no-backup", *options).up()
         self.state = self.demo.state()
         time.sleep(Sizes.settle_seconds * settle)
 
@@ -93,7 +92,7 @@ class Cluster:
         raise SystemExit("PostgreSQL did not catch up within ten minutes")
 
     def control(self, *words):
-        """Returns what holdfastctl prints; older ones do not know each command."""
+        """Returns what holdfastctl prints, even if it fails."""
         return self.demo.ctl(*words, status=None).stdout
 
     def placed(self, sale):

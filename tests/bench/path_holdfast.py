@@ -1,6 +1,5 @@
 """holdfast as whole_path.py deploys it: a demo cluster, and more gateways beside the demo's own, which speaks plain HTTP."""
 import contextlib
-import functools
 import pathlib
 import re
 import urllib.request
@@ -71,32 +70,21 @@ def demo_gateway(cluster: measure.Cluster) -> list[str]:
     return pathlib.Path(f"/proc/{cluster.state['processes']['gateway']['pid']}/cmdline").read_text().split("\0")[:-1]
 
 
-@functools.cache
-def has_option(cluster: measure.Cluster, option: str) -> bool:
-    return f"--{option} " in peers.output(demo_gateway(cluster)[0], "--help")
-
-
 def plain(cluster: measure.Cluster) -> Holdfast:
     return Holdfast(cluster, cluster.state["addresses"]["url"], {"gateway": cluster.state["processes"]["gateway"]["pid"]})
 
 
 @contextlib.contextmanager
 def https(cluster: measure.Cluster, tls: path_nginx.Certificate, workers: int = 1) -> Iterator[Holdfast]:
-    """A new gateway with the options of the demo's. One that cannot serve HTTPS goes behind nginx."""
+    """A new gateway with the options of the demo's."""
     command, (port, admin_port) = demo_gateway(cluster), peers.free_ports(2)
     for option, value in (("--listen", port), ("--listen-admin", admin_port)):
         command[command.index(option) + 1] = f"127.0.0.1:{value}"
-    serves_https = has_option(cluster, "tls-cert-file")
-    command += [f"--tls-cert-file={tls.chain}", f"--tls-key-file={tls.key}"] if serves_https else ["--trusted-proxies=127.0.0.1"]
-    command += ["--http2"] * has_option(cluster, "http2")
+    command += [f"--tls-cert-file={tls.chain}", f"--tls-key-file={tls.key}", "--http2"]
     command += [f"--workers={workers}"] * (workers > 1)
     with peers.running(*command) as gateway:
         wait_until(lambda: gateway.poll() is not None or is_ready(admin_port), "the gateway is ready")
         assert gateway.poll() is None, f"this ended with status {gateway.returncode}: {' '.join(command)}"
-        if not serves_https:
-            with path_nginx.proxy(tls, port) as nginx:
-                yield Holdfast(cluster, nginx.url, {**nginx.pids, "gateway": gateway.pid})
-            return
         front = {"gateway": gateway.pid}
         if workers > 1:
             wait_until(lambda: len(children(gateway.pid)) == workers, "all workers run")

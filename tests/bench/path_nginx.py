@@ -1,4 +1,4 @@
-"""nginx in whole_path.py: the baselines N and T, a copy of a visit's answers, and a proxy for gateways without HTTPS."""
+"""nginx in whole_path.py: the baselines N and T, and a copy of a visit's answers."""
 import contextlib
 import dataclasses
 import http.client
@@ -49,13 +49,6 @@ def server(tls: Certificate | None, locations: str, http_block: str = "", module
 
 def constant(tls: Certificate | None) -> contextlib.AbstractContextManager[Server]:
     return server(tls, """location / { return 201 '{"order_id":"0J00000000000","status":"pending_payment"}'; }""")
-
-
-def proxy(tls: Certificate, port: int) -> contextlib.AbstractContextManager[Server]:
-    """The essentials of packaging/examples/nginx/holdfast.conf."""
-    return server(tls, """location / { proxy_pass http://holdfast; proxy_http_version 1.1; proxy_set_header Connection "";
-                          proxy_set_header Host $host; proxy_set_header X-Forwarded-For $remote_addr; }""",
-                  f"upstream holdfast {{ server 127.0.0.1:{port}; keepalive 256; keepalive_requests 100000000; }}", workers=2)
 
 
 def send(connection: http.client.HTTPSConnection, request: Request, token: str) -> tuple[http.client.HTTPResponse, bytes]:

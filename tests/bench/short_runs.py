@@ -42,8 +42,7 @@ RUNS = {
                "tests/bench/distant_nodes.py": "tests/bench/distant_nodes.py --build BUILD --short",
                "tests/bench/measure.py p4": MEASURE + "p4"},
     "everything": {"tests/bench/measure.py --out results.jsonl": MEASURE + "--out EMPTY/results.jsonl p6 p7"},
-    "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients")} | {
-        "tests/bench/crowd.py --build build-demo pages": CROWD + "pages"},
+    "crowd": {f"tests/bench/crowd.py {part}": CROWD + part for part in ("reads", "storm", "refusals", "clients")},
     "waiting": {"tests/bench/waiting.py --out waiting.json":
                     "tests/bench/waiting.py --build BUILD --than BUILD --short --out EMPTY/waiting.json"},
     "database": {"tests/bench/backup_cycle.py build-demo": "tests/bench/backup_cycle.py BUILD --short --rate 1000",

@@ -3,7 +3,7 @@
 
 Usage: tests/bench/steps.py BUILD [--count N] [--rounds N]
 
-BUILD can be that of another release, which may lack shipments.
+BUILD can be that of another release.
 Three nodes write to a private PostgreSQL, and the relay delivers every event to nginx.
 After a warm-up, each round takes every step N times and then 10 N times, with 256 requests in flight. The tables keep growing.
 A step lasts until its events are delivered. Each response, the number of events of each type, and a final audit are checked.
@@ -62,7 +62,6 @@ class System:
         self.cluster, self.stage, self.url, self.relay = cluster, cluster.stage, url, relay
         self.postmaster = int(pathlib.Path(server.dir, "data/postmaster.pid").read_text(encoding="utf-8").split()[0])
         self.numbers = itertools.count()
-        self.has_shipments = cluster.ctl_json("cluster", "format")["format"] >= 9
 
     def _encode(self, request: Request) -> bytes:
         method, path, body, who = request
@@ -203,8 +202,7 @@ class Turn:
         reports = [event("refunded", f"pay-{order}", order_id=order, reason="chargeback", refunded_amount=PRICE)
                    for order in self._buy(sale)]
         self._step("chargeback", reports, ["order.refunded", "stock.changed"], status="refunded")
-        if self.system.has_shipments:
-            self._step("shipment", change(self._buy(sale), "ship", {}), ["order.shipped"], remaining=0)
+        self._step("shipment", change(self._buy(sale), "ship", {}), ["order.shipped"], remaining=0)
 
     def clearing(self) -> None:
         """`sale clear` refunds all orders of a rehearsal at once."""
@@ -257,8 +255,7 @@ class Turn:
         self._archived_step("change", notes, "order.updated", others, note="called")
         refunds = change(self._buy_and_close(), "refund", {"restock": True})
         self._archived_step("refund", refunds, "order.refunded", others, status="refunded")
-        if self.system.has_shipments:
-            self._archived_step("shipment", change(self._buy_and_close(), "ship", {}), "order.shipped", others, remaining=0)
+        self._archived_step("shipment", change(self._buy_and_close(), "ship", {}), "order.shipped", others, remaining=0)
 
     def run(self) -> dict[str, Cost]:
         self.before_ordering()

@@ -7,7 +7,6 @@ int bench_orders(int argc, char **argv);
 int bench_failover(int argc, char **argv);
 int bench_sale(int argc, char **argv);
 int bench_draw(int argc, char **argv);
-int bench_pages(int argc, char **argv);
 int bench_rush(int argc, char **argv);
 
 #endif

@@ -18,7 +18,6 @@ static const struct {
     {"failover", "kill the leader repeatedly and measure the time to recover", bench_failover},
     {"sale", "simulate a complete flash sale", bench_sale},
     {"draw", "simulate a sale by draw", bench_draw},
-    {"pages", "simulate thousands of open sale pages while a sale opens", bench_pages},
     {"rush", "simulate a sale with up to millions of buyers", bench_rush},
 };
 

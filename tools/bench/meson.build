@@ -8,7 +8,6 @@ bench_lib = static_library('bench',
   'http/http_client.c',
   'http/http_reply.c',
   'http/http_tls.c',
-  'http/listeners.c',
   'load.c',
   'load_check.c',
   'loop.c',
@@ -26,6 +25,6 @@ bench_dep = declare_dependency(link_with: bench_lib, include_directories: root_i
   dependencies: [base, proto, net, libuv, libjansson, libsodium, libssl, libcrypto])
 holdfast_bench = executable('holdfast-bench', commit_of_build,
   'sale/buyer.c', 'draw/draw.c', 'draw/draw_check.c', 'draw/draw_crowd.c', 'draw/draw_stage.c', 'failover.c', 'main.c', 'orders.c',
-  'page.c', 'pages.c', 'rush/rush.c', 'rush/rush_check.c', 'rush/rush_person.c', 'rush/rush_report.c',
+  'rush/rush.c', 'rush/rush_check.c', 'rush/rush_person.c', 'rush/rush_report.c',
   'rush/rush_request.c', 'rush/rush_stage.c', 'sale/sale.c', 'sale/sale_check.c', 'sale/sale_events.c', 'sale/sale_stage.c',
   dependencies: [bench_dep], override_options: cold_options, install: true)

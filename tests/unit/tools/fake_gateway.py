@@ -18,9 +18,6 @@ for both listeners. --fault NAME plants one fault:
     event-invented  one reaches it that did not happen
     event-forged    one is signed with another secret
     event-late      an order's first event comes after its second
-    me-wrong        a page with an order is told that it can order
-    busy            every 40th order is answered with 503 twice, and happens later
-    busy-once       the same, once: no page shows that
     no-unit         every 30th order is told that it is sold out while units are free
     no-opening      every 30th order is told that the sale is not open, long after the opening
     no-sale         every 30th order is told that the sale is paused
@@ -159,7 +156,6 @@ class Shop:
         self.webhook = None
         self.skus, self.sales, self.orders, self.keys, self.payments = {}, {}, {}, {}, {}
         self.numbers, self.asked = itertools.count(1), itertools.count(1)
-        self.refusals = {}  # by key: how many are still to come
         self.kept_keys = {}  # by user: the key that must come next; None: it has come
         self.placed = 0
         self.written_s = 0
@@ -281,12 +277,6 @@ class Shop:
                      "orders_expired": count("expired", "refund_due", "refunded"),
                      "offers": [{"sku": s, **self.skus[s]} for s in sale["prices"]]}
 
-    def show_me(self, sale, user):
-        now = self.now()
-        mine = [o["status"] for o in sale["orders"].get(user, ())]
-        state = "waiting" if now < sale["opens_ms"] else mine[-1] if mine and self.fault != "me-wrong" else "open"
-        return 200, {"sale_id": sale["id"], "state": state.removesuffix("_payment"), "next_ms": 300}
-
     def list_orders(self, query):
         self.now()
         found = sorted((o for o in self.orders.values() if o["sale_id"] == query["sale_id"]),
@@ -303,12 +293,6 @@ class Shop:
         sale = self.sales.get(path.split("/")[3])
         wait_s = {"copy-late": 0.5, "copy-never": 1e9}.get(self.fault, 0)
         return sale and time.time() < sale["made_s"] + wait_s
-
-    def is_busy(self, key):
-        if self.fault.startswith("busy") and key not in self.refusals:
-            self.refusals[key] = (1 if self.fault == "busy-once" else 2) if next(self.asked) % 40 == 0 else 0
-        self.refusals[key] = self.refusals.get(key, 0) - 1
-        return self.refusals[key] >= 0
 
     def insist_on_key(self, key, body):
         user = body["user_id"]
@@ -333,14 +317,10 @@ class Shop:
             return (*self.list_orders(query), False)
         if method == "GET" and parts[2:] == ["draw"]:
             return (*self.sales[parts[1]]["draw"].show(), False)
-        if method == "GET" and parts[2:] == ["me"]:
-            return (*self.show_me(self.sales[parts[1]], body["user_id"]), False)
         if method == "GET" and parts[2:]:
             return (*self.sales[parts[1]]["draw"].published(), False)
         if method == "GET":
             return (*self.show_sale(self.sales[parts[1]]), False)
-        if parts[0] == "orders" and len(parts) == 1 and self.is_busy(key):
-            return (*self.problem(503, "QUEUE_FULL"), False)
         if parts == ["orders"] and self.fault == "same-key" and (refusal := self.insist_on_key(key, body)):
             return (*refusal, False)
         if parts[0] == "orders" and len(parts) == 1:
@@ -408,19 +388,9 @@ class Connection(asyncio.Protocol):
             self.bytes = rest[size:]
             self.serve(lines[0], headers, rest[:size])
 
-    def stream(self, sale):
-        tell = lambda phase: self.transport.write(f'event: sale\ndata: {{"phase":"{phase}"}}\n\n'.encode())
-        self.transport.write(b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n")
-        tell("scheduled")
-        if self.shop.fault != "event-lost":
-            asyncio.get_running_loop().call_later(sale["opens_ms"] / 1000 - time.time(), tell, "open")
-
     def serve(self, line, headers, body):
         method, target, _ = line.split(" ")
         path, _, query = target.partition("?")
-        if method == "GET" and path.endswith("/events"):
-            self.stream(self.shop.sales[path.split("/")[3]])
-            return
         pairs = dict(p.split("=", 1) for p in query.split("&") if p)
         self.shop.written_s = self.shop.written_s if method == "GET" else time.time()
         Connection.requests += 1

@@ -27,7 +27,6 @@ SALE = ["sale", "--buyers", "300", "--units", "20", "--eligibilities", "200", "-
         "--connections", "40", "--limit", "30s", "--quiet"]
 DRAW = ["draw", "--buyers", "200", "--units", "10", "--payers", "7", "--twice", "20", "--entering", "400ms",
         "--payment-timeout", "2s", "--connections", "40", "--limit", "30s"]
-PAGES = ["pages", "--pages", "200", "--listeners", "10", "--units", "20", "--lead", "2s", "--rush", "400ms", "--after", "1s"]
 RUSH = ["rush", "--people", "400", "--units", "100", "--lead", "3s", "--within", "600ms", "--patience", "2s",
         "--payment-timeout", "2s", "--connections", "40", "--limit", "30s", "--ctl", FAKE_CTL]
 # It ends within the two seconds after which a rush restarts the killed node.
@@ -57,12 +56,6 @@ CASES = [
     ("sale, an event invented", EVENTS, "event-invented", 1, "unexpected or unreadable events WRONG: 1"),
     ("sale, an event forged", EVENTS, "event-forged", 1, "events whose signature is wrong WRONG: 1"),
     ("sale, an event late", EVENTS, "event-late", 1, "an earlier one of the same order WRONG: 1"),
-    ("pages", PAGES, "", 0, "event streams that reported the opening ok"),
-    ("pages, an order not answered", PAGES, "busy", 1, "errors that a page would show WRONG: 5"),
-    ("pages, an order answered the second time", PAGES, "busy-once", 0, "errors that a page would show ok"),
-    ("pages that show something else", PAGES, "me-wrong", 1, "polls that contradicted that outcome WRONG"),
-    ("pages, a unit too many", PAGES, "oversell", 1, "orders granted = min(requested, stock) WRONG: 21"),
-    ("pages, the opening is not told", PAGES, "event-lost", 1, "event streams that reported the opening WRONG: 0"),
     ("rush", RUSH, "same-key", 0, "every buyer was correctly served or refused"),
     ("rush flaky", RUSH, "flaky", 0, "every buyer was correctly served or refused"),
     ("rush for which few come", [*RUSH, "--people", "50"], "", 0, "units sold and reserved = min(requested, stock) ok"),

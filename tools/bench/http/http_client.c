@@ -41,7 +41,6 @@ struct http_connection {
 struct http_client {
     uv_loop_t *loop;
     struct sockaddr_storage address;
-    unsigned addresses; /* of our own; 0: the kernel chooses */
     char host[HOST_SIZE_MAX];
     char tls_name[ADDRESS_HOST_SIZE]; /* what the certificate must name; empty for http:// */
     uint64_t timeout_ns;
@@ -69,11 +68,6 @@ const char *http_client_host(const struct http_client *c)
 unsigned http_client_in_flight(const struct http_client *c)
 {
     return c->in_flight;
-}
-
-const char *http_client_tls_name(const struct http_client *c)
-{
-    return c->tls_name[0] != '\0' ? c->tls_name : NULL;
 }
 
 static struct http_connection *idle_pop(struct http_client *c)
@@ -295,36 +289,9 @@ static void connection_connect_cb(uv_connect_t *request, int status)
     }
 }
 
-int http_client_spread(struct http_client *c, unsigned addresses)
-{
-    const struct sockaddr_in *to = (const struct sockaddr_in *)&c->address;
-    if (to->sin_family != AF_INET || ntohl(to->sin_addr.s_addr) >> 24 != 127) {
-        fprintf(
-            stderr,
-            "%s: --addresses requires a gateway on an IPv4 loopback address, such as 127.0.0.1\n",
-            c->host);
-        return -1;
-    }
-    c->addresses = addresses;
-    return 0;
-}
-
 const struct sockaddr *http_client_address(const struct http_client *c)
 {
     return (const struct sockaddr *)&c->address;
-}
-
-static void connection_bind(struct http_connection *k)
-{
-    struct http_client *c = k->client;
-    uint32_t number = (uint32_t)(k - c->connections) % c->addresses;
-    struct sockaddr_in from = {.sin_family = AF_INET,
-                               .sin_addr.s_addr = htonl(0x7f010001U + number)};
-    int rc = uv_tcp_bind(&k->tcp, (const struct sockaddr *)&from, 0);
-    if (rc != 0) {
-        fprintf(stderr, "bind: %s\n", uv_strerror(rc));
-        exit(1);
-    }
 }
 
 static void connection_open(struct http_connection *k)
@@ -336,9 +303,6 @@ static void connection_open(struct http_connection *k)
     k->connect.data = k;
     k->state = CONNECTION_CONNECTING;
     c->open++;
-    if (c->addresses != 0) {
-        connection_bind(k);
-    }
     /* libuv reports a refused connection through the callback; what fails here is ours (no ports).
      */
     int rc = uv_tcp_connect(&k->connect, &k->tcp, (const struct sockaddr *)&c->address,

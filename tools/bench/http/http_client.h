@@ -59,11 +59,6 @@ struct http_client *http_client_create(uv_loop_t *loop, const char *url, unsigne
 /* Closes everything and runs the loop until that is done; nothing may be in flight. Frees. */
 void http_client_destroy(struct http_client *c);
 
-/* Connections come from so many addresses of this machine (127.1.0.0/16): a server here takes them for
- * as many clients. Before the first one is opened. Returns 0, or -1 after saying that the server is on
- * another machine. */
-int http_client_spread(struct http_client *c, unsigned addresses);
-
 /* Of the server. */
 const struct sockaddr *http_client_address(const struct http_client *c);
 
@@ -88,8 +83,6 @@ void http_client_finish(struct http_client *c);
 
 const char *
 http_client_host(const struct http_client *c); /* "127.0.0.1:8080", for the Host header */
-/* The name that the server's certificate must have; NULL for http://. */
-const char *http_client_tls_name(const struct http_client *c);
 unsigned http_client_in_flight(const struct http_client *c); /* waiting ones included */
 
 #endif
