@@ -130,7 +130,7 @@ class AuditEntries(unittest.TestCase):
         self.assertEqual([e["outcome"] for e in self.entries("--by", "tom", count=1)], ["FORBIDDEN"])
         self.entries("--by", "vera", count=20)
 
-        # A field says that a credential was revoked. Older programs look at the end of the message.
+        # A field says that a credential was revoked.
         c.ctl("credential", "revoke", "viewer/vera", "--yes")
         answer = flood.ask(drain)
         self.assertEqual((answer[forbidden], answer[message][-11:]), (2, b"was revoked"))

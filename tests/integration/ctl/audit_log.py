@@ -25,10 +25,6 @@ class AuditLog(unittest.TestCase):
     def start_with_database(self, nodes):
         self.cluster, self.server, self.url = self.enterContext(cluster_with_postgres(BUILD, "--shards", "4", nodes=nodes))
 
-    def raise_format(self):
-        if self.cluster.ctl_json("cluster", "format")["format"] < 4:
-            self.cluster.ctl("cluster", "format", "raise", "--to", 4, "--yes")
-
     def entries(self, *options):
         return self.cluster.ctl_json("audit-log", "--all", *options)
 
@@ -47,11 +43,6 @@ class AuditLog(unittest.TestCase):
     def test_everything(self):
         self.start_with_database(3)
         ctl = self.cluster.ctl
-        refused = ctl("audit-log", status=None)
-        if refused.returncode != 0:  # of format 3
-            self.assertEqual(refused.returncode, 4, refused.stderr)
-            self.assertIn("format 4", refused.stderr)
-        self.raise_format()
         begun = len(self.entries())
         ctl("sku", "put", "A", "--title", "a mug\twith\x1b[31m red")
         ctl("sku", "adjust", "A", 5, "--reason", "delivery")
@@ -114,7 +105,6 @@ class AuditLog(unittest.TestCase):
 
     def test_a_person_goes(self):
         self.start_with_database(1)
-        self.raise_format()
         ctl = self.cluster.ctl
         ctl("sku", "put", "A")
         ctl("denylist", "add", "tom", "--reason", "tom sells them again", "--yes")
@@ -162,7 +152,6 @@ class AuditLog(unittest.TestCase):
         self.start(3)
         root = pathlib.Path(self.cluster.link_keys.node_file)
         self.cluster.ctl("cluster", "database", "none", "--yes")
-        self.raise_format()
 
         def ctl_of(name, *words, **how):
             file = root.with_name(name.replace("/", "-"))
@@ -239,7 +228,6 @@ class AuditLog(unittest.TestCase):
     def test_without_database(self):
         self.start(1)
         self.cluster.ctl("cluster", "database", "none", "--yes")
-        self.raise_format()
         for i in range(5):
             self.cluster.ctl("sku", "put", f"S{i}")
         self.assertEqual(self.did("--action", "sku"), [("sku.put", f"S{i}") for i in range(5)])

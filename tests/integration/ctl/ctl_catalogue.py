@@ -6,7 +6,6 @@ Usage: ctl_catalogue.py BUILD [TEST]
 import json
 
 import harness
-import first_format
 from clients.webhooks import WebhookServer
 from cluster import Cluster, Load
 from clusters.persisting import cluster_with_postgres
@@ -87,12 +86,10 @@ def check_carts(c):
 
 
 def test_commands():
-    with Cluster(BUILD, nodes=1, holdfastd=first_format.program(BUILD, 7)) as c:
+    with Cluster(BUILD, nodes=1) as c:
         c.shop("drop", "A", 100)
         order = c.stage.place("drop", "ann", "first").json["order_id"]
-        c.ctl(*CREATE, status=REFUSED, says="cluster format raise --to 9")
         check_limits_of_a_drop(c, order)
-        c.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         open_shop(c)
         check_limits_of_a_drop(c, order)
         check_definitions(c)

@@ -8,7 +8,6 @@ import uuid
 from typing import Any
 
 import harness  # noqa: F401
-import first_format
 from cluster import Cluster
 from ctl_case import BUILD, CLUSTER, CTL, OPEN, Case, main, start, stock, write
 from holdfastctl import FAILURE, OK, REFUSED, UNKNOWN, UNREACHABLE, USAGE
@@ -46,31 +45,7 @@ def at_terminal(answer: str | None, *arguments: object) -> tuple[int, str]:
     return status, asked
 
 
-class Format9(Case):
-    """The first of these tests to run raises the data format, so the tests of BeforeTheRaise precede them by name."""
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        if not hasattr(Format9, "is_raised"):
-            CLUSTER.ctl("cluster", "format", "raise", "--to", 9, "--yes")
-            setattr(Format9, "is_raised", True)
-
-
-class BeforeTheRaise(Case):
-    def test_new_options_are_refused(self) -> None:
-        stock("old", 5)
-        for arguments in (("count", "old", "--on-hand", 4), ("count", "old", 4, "--stock-version", 1),
-                          ("put", "old", "--floor", 3), ("put", "old", "--floor", 0),
-                          ("import", write("old.csv", "sku,stock\nold,4\nold-2,1\n"), "--counted-at", "now"),
-                          ("changes", "old", "--shipments")):
-            self.expect(REFUSED, "sku", *arguments, says="data format 9")
-        self.assertFalse(CLUSTER.ctl_succeeds("sku", "get", "old-2"))
-        self.assertEqual(figures("old", "available", "on_hand", "stock_version"), (5, None, None))
-        row = CLUSTER.ctl("sku", "get", "old", "-o", "plain").stdout.rstrip("\n").split("\t")
-        self.assertEqual(row, ["old", "", "5", "0", "0", "5", "1", "0", "-", "-", "-", "-", "-", "0"])
-
-
-class Counts(Format9):
+class Counts(Case):
     def test_a_low_count_leaves_units_missing(self) -> None:
         stock("low", 10)
         order = reserve("low")
@@ -123,7 +98,7 @@ class Counts(Format9):
         self.assertEqual((at_terminal(None, *count, 0, "--yes")[0], figures("asked", "missing")), (OK, (2,)))
 
 
-class Floors(Format9):
+class Floors(Case):
     def test_put(self) -> None:
         self.expect(OK, "sku", "put", "floor", "--title", "Floor", "--floor", -50)
         for options, expected in ((("--low", 2), ("Floor", -50)), (("--title", "Tile"), ("Tile", -50)),
@@ -135,7 +110,7 @@ class Floors(Format9):
         self.expect(REFUSED, "sku", "put", "floor-kit", "--part", "floor", "--floor", 1, says="parts")
 
 
-class Lists(Format9):
+class Lists(Case):
     def test_filters(self) -> None:
         import_file("sku,stock\nf%full,9\nf%low,2\nf%none,0\nf%owed,1\nfar,0\n")
         CLUSTER.ctl("sku", "put", "f%low", "--low", 2)
@@ -159,7 +134,7 @@ class Lists(Format9):
         self.assertEqual([row.split("\t") for row in CLUSTER.ctl(*changes).stdout.splitlines()], [rows[0][:8], rows[2][:8]])
 
 
-class Imports(Format9):
+class Imports(Case):
     def test_our_own_orders_are_subtracted(self) -> None:
         stock("own", 2)
         CLUSTER.ctl("order", "ship", sell("own"))
@@ -315,4 +290,4 @@ class Imports(Format9):
 
 
 if __name__ == "__main__":
-    main(lambda: start(1, "--bin", first_format.folder(BUILD, 8)))
+    main(lambda: start(1))

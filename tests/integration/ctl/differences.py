@@ -3,7 +3,7 @@
 
 Usage: differences.py BUILD [NAME …]
 
-A host is a directory with a gateway's files. test_earlier_release builds release 0.6.0.
+A host is a directory with a gateway's files.
 """
 import json
 import os
@@ -17,7 +17,6 @@ import node_link
 import programs
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres
-from earlier_build import build_of
 from processes import Process, free_port
 
 BUILD = harness.build()
@@ -28,7 +27,7 @@ KNOWS_REPORTS, REPORT, WITH_CONFIG = 2, 3, 4
 class Host:
     """A gateway with its own copies of the cluster's files."""
 
-    def __init__(self, cluster, name, *options, kind="gateway", nodes=None, program=None, keys_name="api-keys"):
+    def __init__(self, cluster, name, *options, kind="gateway", nodes=None, keys_name="api-keys"):
         self.cluster = cluster
         self.dir = pathlib.Path(cluster.path(name))
         self.dir.mkdir()
@@ -38,7 +37,7 @@ class Host:
         credential = shutil.copy(cluster.link_keys.credential(f"{kind}/{name}"), self.dir)
         self.list_nodes(",".join(nodes or cluster.endpoints()))
         self.port = free_port()
-        argv = programs.gateway_argv(program or cluster.stage.gateway_path, f"127.0.0.1:{self.port}", "127.0.0.1:0", [],
+        argv = programs.gateway_argv(cluster.stage.gateway_path, f"127.0.0.1:{self.port}", "127.0.0.1:0", [],
                                      credential, str(self.keys), *secrets)
         self.process = Process(name, [*argv, "--config", str(self.config), *options])
         cluster.processes.append(self.process)
@@ -318,23 +317,18 @@ def test_without_a_cluster():
         assert added["id"] not in keys.read_text()
 
 
-def test_earlier_release():
-    old = build_of("23f6113c", pathlib.Path(BUILD).resolve())
+def test_a_gateway_whose_report_cannot_be_read():
     with Cluster(BUILD, nodes=1, gateway=False) as c:
-        new = Host(c, "new")
-        for name, kind in (("public", "gateway"), ("staff", "admin")):
-            Host(c, name, kind=kind, program=programs.path(old, "holdfast-gateway"))
-        wait_listed(c, 3)
+        host = Host(c, "one")
+        link = node_link.Link(int(c.node(1).address.rpartition(":")[2]), c.link_keys.credential("gateway/public"))
+        link.send(node_link.message({1: 1, NODE_STATUS: node_link.message({KNOWS_REPORTS: 1, REPORT: b"\xff"})}))
+        link.receive()
+        wait_listed(c, 2)
         assert warnings(c) == []
-        key_id = c.ctl_json("key", "list", "--api-keys-file", new.keys)[0]["id"]
-        done = c.ctl("key", "remove", key_id, "--yes", "--api-keys-file", new.keys, says="still accepts this key")
-        unknown = sorted(line.split()[1] for line in lines_with(done, "may still accept this key"))
-        assert unknown == ["admin/staff", "gateway/public"], done.stderr
-    with Cluster(BUILD, nodes=1, gateway=False, holdfastd=programs.path(old, "holdfastd")) as c:
-        host = Host(c, "new")
-        host.process.reload()
-        assert host.accepts(c.stage.keys["backend"]) and warnings(c) == []
-        c.ctl("key", "add", "a", "viewer", "--api-keys-file", host.keys, says="the nodes run an earlier release")
+        key_id = c.ctl_json("key", "list", "--api-keys-file", host.keys)[0]["id"]
+        done = c.ctl("key", "remove", key_id, "--yes", "--api-keys-file", host.keys, says="still accepts this key")
+        assert [line.split()[1] for line in lines_with(done, "may still accept this key")] == ["gateway/public"], done.stderr
+        link.close()
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ endforeach
 # holdfastctl against a real cluster. One test: tests/integration/ctl/ctl_audit.py build/tools/ctl/holdfastctl TheAudit.test_a_lost_event
 foreach name : ['audit', 'nodes', 'demo', 'operator']
   test('ctl-' + name, find_program('python3'), args: [files('ctl_' + name + '.py'), holdfastctl],
-    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster',
+    depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster',
     priority: name == 'demo' ? 1 : 0, timeout: 300)
 endforeach
 foreach name, main_cases : {
@@ -27,14 +27,14 @@ foreach name, main_cases : {
 }
   script = [files('ctl_' + name + '.py'), holdfastctl]
   test('ctl-' + name, find_program('python3'), args: [script, main_cases],
-    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'main', timeout: 300)
   test('ctl-' + name + '-cases', find_program('python3'), args: [script, '--except', main_cases],
-    depends: [first_format, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+    depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
 endforeach
 
 # Counts of the units on hand, floors and the filters of SKUs.
 test('ctl-shelf', find_program('python3'), args: [files('ctl_shelf.py'), holdfastctl],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 300)
 
 # The demo's credentials and encrypted links; and what `demo up --shop` accepts.
 foreach name : ['links', 'shops']
@@ -59,8 +59,7 @@ test('ctl-host-services', find_program('python3'), args: [files('host_services.p
 # Hosts whose keys, databases or lists of nodes differ.
 foreach name, part : {
   'ctl-differences': ['main', ['test_a_key_is_rotated']],
-  'ctl-differences-cases': ['cluster', ['--except', 'test_a_key_is_rotated', 'test_earlier_release']],
-  'ctl-differences-earlier': ['upgrade', ['test_earlier_release']],
+  'ctl-differences-cases': ['cluster', ['--except', 'test_a_key_is_rotated']],
 }
   test(name, find_program('python3'), args: [files('differences.py'), meson.project_build_root(), part[1]],
     depends: [holdfastd, holdfast_gateway, holdfastctl], suite: part[0], timeout: 300)
@@ -114,7 +113,7 @@ test('ctl-orders', find_program('python3'), args: [files('ctl_orders.py'), meson
 # Catalogue sales in holdfastctl and in PostgreSQL.
 test('ctl-catalogue', find_program('python3'),
   args: [files('ctl_catalogue.py'), meson.project_build_root(), '--except', 'test_pages_of_long_carts'],
-  depends: [format_7, holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
 test('ctl-catalogue-pages', find_program('python3'),
   args: [files('ctl_catalogue.py'), meson.project_build_root(), 'test_pages_of_long_carts'],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'bench', timeout: 300)

@@ -530,7 +530,7 @@ def test_without_a_database(shop):
     host = shop.host
     host.set_up("--hosts", "localhost", "--postgres", "none")
     with host.running():
-        wait("the newest format", lambda: host.ctl_succeeds("cluster", "database", "none", "--yes"))
+        wait("a leader", lambda: host.ctl_succeeds("cluster", "database", "none", "--yes"))
         wait("the first snapshot", lambda: list(host.dir.glob("backup/*/*.snapshot")))
         host.open_sale()
         host.sell(2)

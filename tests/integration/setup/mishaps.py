@@ -83,7 +83,7 @@ class Administrator:
                 -H "Authorization: Bearer $(cat /etc/holdfast/shop.key)" -H 'Idempotency-Key: k' \\
                 -H 'Content-Type: application/json' -d '{{"sale_id":"s","user_id":"u","lines":[{{"sku":"a","quantity":1}}]}}'
             holdfastctl audit --wait 120s""")
-        assert json.loads(self.run("holdfastctl cluster format -o json 2>/dev/null"))["format"] >= 4
+        assert json.loads(self.run("holdfastctl cluster format -o json 2>/dev/null"))["format"] >= 9
 
 
 def give_wrong_answers(admin):

@@ -8,9 +8,8 @@ import pathlib
 from collections.abc import Iterator
 
 import harness
-import first_format
 import node_link
-from clients.node_reads import (FORBIDDEN, LIST_ORDERS, LIST_SKUS, LIST_STOCK_CHANGES, MESSAGE, NEEDS_FORMAT, NEXT_CURSOR,
+from clients.node_reads import (FORBIDDEN, LIST_ORDERS, LIST_SKUS, LIST_STOCK_CHANGES, MESSAGE, NEXT_CURSOR,
                                 STOCK_SHIPMENT, Reads, Shop, order_number, repeated, signed)
 from clients.times import at
 from cluster import Cluster
@@ -135,13 +134,10 @@ def test_orders_and_shipments_on_two_servers() -> None:
 
 
 def test_without_a_database() -> None:
-    with Cluster(BUILD, nodes=1, gateway=False, holdfastd=first_format.program(BUILD, 8)) as cluster:
+    with Cluster(BUILD, nodes=1, gateway=False) as cluster:
         reads = Reads(cluster)
         shop = Shop(cluster)
         shop.receive("pen", 1)
-        assert reads.ask(LIST_ORDERS, archive=1, unshipped=1)[NEEDS_FORMAT] == 9
-        assert reads.ask(LIST_STOCK_CHANGES, sku="pen", with_shipments=1)[NEEDS_FORMAT] == 9
-        cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
         orders = place_orders(shop)
         orders["unpaid"] = shop.reserve("pair")
         check_orders(reads, orders)
