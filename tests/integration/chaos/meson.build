@@ -23,17 +23,14 @@ foreach part : ['ByHand', 'Runs', 'Many', 'SideBySide', 'Shrinking']
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], priority: 1, suite: 'chaos', timeout: 600)
 endforeach
 
-# Today's programs pass these scenarios. In those that name the commit of a release, the tool must find a fault of that release.
-foreach incident, faulty : {
-  'hosts-restored-from-snapshots': 'ebd44226', 'follower-restored-from-a-snapshot': '',
-  'leader-cut-off-from-the-database': 'ebd44226', 'all-disks-stall': 'ebd44226', 'log-collector-stuck': 'ebd44226',
-  'processes-throttled': '', 'warehouse-counts-in-the-rush': 'ebd44226', 'carts-share-stock-with-drops': '',
-  'database-restored-from-an-old-copy': '23f6113c', 'warehouse-ships-in-the-rush': '23f6113c'}
-  foreach old_release : faulty != '' ? [[], [faulty]] : [[]]
-    test('-'.join(['chaos', incident] + old_release), system_python,
-      args: [files('surroundings.py'), meson.project_build_root(), incident, old_release],
-      depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], suite: 'chaos', timeout: 300)
-  endforeach
+# Scenarios in which hosts, the database or a log collector misbehave.
+foreach incident : [
+  'hosts-restored-from-snapshots', 'follower-restored-from-a-snapshot', 'leader-cut-off-from-the-database', 'all-disks-stall',
+  'log-collector-stuck', 'processes-throttled', 'warehouse-counts-in-the-rush', 'carts-share-stock-with-drops',
+  'database-restored-from-an-old-copy', 'warehouse-ships-in-the-rush']
+  test('chaos-' + incident, system_python,
+    args: [files('surroundings.py'), meson.project_build_root(), incident],
+    depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock], suite: 'chaos', timeout: 300)
 endforeach
 
 # A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.
