@@ -131,6 +131,12 @@ static void store_skus(struct withheld_import *w)
     }
 }
 
+static void complete_import(struct withheld_import *w)
+{
+    add_command(w, &(struct command){.kind = COMMAND_WITHHELD_IMPORT,
+                                     .withheld_import.sku = STR_LITERAL("")});
+}
+
 static void store_or_advance(struct withheld_import *w)
 {
     if (w->stored < count_changes(w)) {
@@ -138,8 +144,7 @@ static void store_or_advance(struct withheld_import *w)
     } else if (w->shard + 1 < engine_shards(w->group->engine)) {
         begin_shard(w, w->shard + 1);
     } else {
-        add_command(w, &(struct command){.kind = COMMAND_WITHHELD_IMPORT,
-                                         .withheld_import.sku = STR_LITERAL("")});
+        complete_import(w);
     }
 }
 
@@ -205,6 +210,10 @@ static void take_step(struct withheld_import *w)
 {
     const struct engine *e = w->group->engine;
     w->work = (struct submit_work){.outcomes = w->outcomes};
+    if (!engine_has_database(e)) { /* It was told so after the raise. */
+        complete_import(w);
+        return;
+    }
     switch (w->step) {
     case STEP_FLUSH:
         flush_queue(w);
@@ -233,8 +242,10 @@ void withheld_import_tick(struct withheld_import *w, uint64_t now_ms)
     if (w->is_waiting || now_ms < w->retry_ms) {
         return;
     }
-    if (g->role != REPLICA_LEADER || !g->ready || g->archive == NULL ||
-        !engine_awaits_withheld(g->engine)) {
+    if (g->role != REPLICA_LEADER || !g->ready || !engine_awaits_withheld(g->engine)) {
+        return;
+    }
+    if (g->archive == NULL && engine_has_database(g->engine)) {
         return;
     }
     if (w->must_restart || w->term != g->term) {

@@ -3,7 +3,9 @@
  *
  *     flush the queue -> wait until PostgreSQL has all events -> read each shard -> store the SKUs -> mark the import complete
  *
- * Until the last step, stock counts read the ledger as they did before the raise. Nothing waits for the import.
+ * Until the last step, stock counts are refused, and holdfastctl does not settle losses. A restored backup is raised while its
+ * database still belongs to the old cluster. The reader refuses such a database, so the import never sees lost entries: it ends
+ * after the adoption, which removes them. A cluster without a database has nothing to import.
  *
  * Failure modes: leadership is lost, PostgreSQL cannot be read, or a command changes the ledger meanwhile: the import starts
  * again, and overwrites what it has stored. */

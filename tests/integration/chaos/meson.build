@@ -44,6 +44,3 @@ endforeach
 test('restore-drill', system_python, suite: 'faults', priority: 1, timeout: 600,
   args: [files('restore_drill.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])
-test('restore-drill-format-8', system_python, suite: 'chaos', timeout: 600,
-  args: [files('restore_drill.py'), meson.project_build_root(), '--format-8'],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])

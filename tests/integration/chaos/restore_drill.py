@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The restore drill of holdfast-chaos: with and without the archived log, and with and without PostgreSQL.
 
-Usage: restore_drill.py BUILD [--seed N] [--count N] [--time TIME] [--format-8]
+Usage: restore_drill.py BUILD [--seed N] [--count N] [--time TIME]
 
 Any four consecutive seeds cover the four cases. In the default ones, the backup service and PostgreSQL also stall before the
 disaster. The directory of a failed run is kept and named.
@@ -14,20 +14,7 @@ import sys
 import tempfile
 
 import harness
-import first_format
-import programs
 from skips import require_postgres
-
-
-def build_for_format_8(build):
-    """Returns a folder with the programs of the build, but whose node begins clusters in format 8."""
-    folder = pathlib.Path(build, "tests/first_format/8/build").resolve()
-    for name, place in programs.BUILT.items():
-        link = folder / place
-        link.parent.mkdir(parents=True, exist_ok=True)
-        link.unlink(missing_ok=True)
-        link.symlink_to((first_format.program(build, 8) if name == "holdfastd" else programs.path(build, name)).resolve())
-    return folder
 
 
 def main():
@@ -36,15 +23,13 @@ def main():
     parser.add_argument("--seed", type=int, default=2)
     parser.add_argument("--count", type=int, default=4)
     parser.add_argument("--time", default="8s")
-    parser.add_argument("--format-8", action="store_true")
     options = parser.parse_args()
     require_postgres()
-    build = build_for_format_8(options.build) if options.format_8 else options.build
     failed = 0
     for seed in range(options.seed, options.seed + options.count):
         out = pathlib.Path(tempfile.mkdtemp(prefix="holdfast-drill-"))
         done = subprocess.run([sys.executable, harness.ROOT / "tools/chaos/holdfast-chaos", "run", "all-nodes-lost", "--seed",
-                               str(seed), "--time", options.time, "--out", out, "--build", build],
+                               str(seed), "--time", options.time, "--out", out, "--build", options.build],
                               stdin=subprocess.DEVNULL, check=False)
         if done.returncode == 0:
             shutil.rmtree(out)

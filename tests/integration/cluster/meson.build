@@ -32,30 +32,18 @@ endforeach
 test('backup-restore', find_program('python3'), args: [files('backup_restore.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
-# What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_preorders_pause_their_sale_in_format_7
+# What a restore loses. One test: tests/integration/cluster/restore_losses.py build Losses.test_lost_exchanges
 test('restore-losses', find_program('python3'), args: [files('restore_losses.py'), meson.project_build_root()],
-  depends: [format_7, holdfastd, first_format, format_5, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 test('restore-state', find_program('python3'), args: [files('restore_state.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
-# Restores in the previous data format: what differs most, and then all scenarios.
-format_8_sample = []
-foreach name : ['a_batch_of_counts_keeps_the_units_of_lost_orders_off_sale',
-    'a_waiting_line_gets_no_turn_and_time_stands_still', 'accepted_hand_overs_and_exchanges_are_not_judged_again',
-    'carts_leave_a_delivery_to_lost_preorders']
-  format_8_sample += 'Format8.test_' + name
-endforeach
-test('restore-format-8', find_program('python3'), args: [files('restore_format_8.py'), meson.project_build_root(), format_8_sample],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
-test('restore-format-8-all', find_program('python3'), args: [files('restore_format_8.py'), meson.project_build_root()],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
-
 test('restore-once', find_program('python3'), args: [files('restore_once.py'), meson.project_build_root()],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('restore-shelf', find_program('python3'), args: [files('restore_shelf.py'), meson.project_build_root()],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('restore-stories', find_program('python3'), args: [files('restore_stories.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
@@ -71,16 +59,17 @@ test('restore-strays', find_program('python3'), args: [files('restore_strays.py'
 test('restore-apply', find_program('python3'),
   args: [files('restore_apply.py'), meson.project_build_root(), 'Applied.test_nothing_is_done_unasked',
     'Applied.test_a_run_ends_between_missing_and_oversold_units', 'Applied.test_many_orders_are_released_at_once',
-    'Applied.test_a_refused_exchange_keeps_its_units_off_sale', 'Applied.test_rows_that_must_wait_in_format_7',
+    'Applied.test_a_refused_exchange_keeps_its_units_off_sale', 'Applied.test_rows_that_must_wait',
+    'Applied.test_a_shortfall_waits_for_a_delivery',
     'Applied.test_lost_kits_hold_back_their_parts', 'Applied.test_an_exchange_records_no_wrong_refund',
     'Applied.test_an_exchange_waives_as_much_as_the_lost_one',
     'Applied.test_exchanges_after_a_waiver_refund_as_much_as_the_lost_ones',
     'Applied.test_an_exchange_passes_at_a_rounded_price_or_between_free_units',
     'Applied.test_an_exchange_that_only_returns_units_is_not_blocked_by_a_price',
     'Applied.test_a_price_that_is_set_for_one_exchange_spoils_no_other', 'Interrupted.test_lost_exchanges'],
-  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 test('restore-apply-all', find_program('python3'), args: [files('restore_apply.py'), meson.project_build_root(), 'Applied'],
-  depends: [first_format, format_5, format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'chaos', timeout: 1200)
 
 # The continuous backup. One test: tests/integration/cluster/backup_service.py build Service.test_gap_and_damage
 test('backup-service', find_program('python3'), args: [files('backup_service.py'), meson.project_build_root()],

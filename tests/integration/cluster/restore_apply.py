@@ -346,44 +346,50 @@ class Applied(restore_losses.Losses):
         self.assertEqual(apply_at("B=250", "D=200", status=OK), [50, 100, 50])
         self.assertEqual(self.stock(), stock)
 
-    def test_rows_that_must_wait_in_format_7(self):
-        """A clearing waits for its refunds, a draw for the end of the hold, and what follows a shortfall for a decision."""
+    def test_rows_that_must_wait(self):
+        """A clearing waits for its refunds, and a draw for the end of the hold."""
         ctl = self.cluster.ctl
-        self.cluster.stage.put_sku("A", 1)
-        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
+        self.cluster.shop("S", "A", units=1)
         self.cluster.shop("launch", "B", units=2, rehearsal=True)
         self.pay(self.order("tester", "launch", "B"))
         ctl("sale", "put", "lots", "--offer", "B=250", "--currency", "EUR", "--opens=-1h", "--closes", "+1d",
             "--allocation", "draw", "--draws", "+1h", "--draw-source", "dice")
         ctl("denylist", "add", "--yes", "--", ODD)
         self.save()
-        for user in "ab":
-            self.pay(self.order(user))
         ctl("denylist", "remove", "--yes", "--", ODD)
         ctl("eligibility", "grant", "S", "invited")
         ctl("sale", "clear", "launch", "--yes")
         ctl("sale", "put", "lots", "--draws", "now")
         self.cluster.wait("the draw", lambda: self.cluster.ctl_succeeds("sale", "draw", "lots", "6", "--yes"))
         _, losses = self.lose()
-        shortfall, sale = [row["key"] for row in losses if row["deferred_steps"]]
-        self.assertEqual(self.results(losses, "--deferred", sale, status=FAILURE), [("sale.put", "blocked")])
         self.assertIn(("sale.clear", "blocked"), self.results([row for row in losses if row["kind"] != "refund"], status=FAILURE))
         self.assertEqual([result for result in self.results(losses, status=FAILURE) if "applied" not in result[1]],
-                         [("stock.shortfall", "deferred"), ("order.place", "manual"), ("eligibility.grant", "failed"),
-                          ("sale.draw", "failed")])
+                         [("sale.draw", "failed")])
         self.assertEqual((self.available("B"), self.cluster.ctl_json("denylist", "list")), (2, []))
         self.resume()
-        self.cluster.wait("the draw", lambda: ("sale.draw", "applied") in self.results(losses, status=FAILURE))
-        self.assertEqual(self.cluster.stage.place("S", "c", "c").code, "SALE_PAUSED")
+        self.cluster.wait("the draw", lambda: '"failed"' not in self.run_apply(losses, "--yes", "-o", "json").stdout)
+        self.assertEqual({result for _, result in self.results(losses)}, {"already_applied"})
+
+    def test_a_shortfall_waits_for_a_delivery(self):
+        """Selling resumes before the adoption, so the lost pre-order cannot oversell the SKU again."""
+        self.cluster.stage.put_sku("A", 1)
+        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
+        self.save()
+        for user in "ab":
+            self.pay(self.order(user))
+        self.wait_persisted()
+        self.restore()
+        self.cluster.ctl("cluster", "resume", "--yes", "--no-postgres")
+        losses = self.adopt()["losses"]
+        shortfall, = [row["key"] for row in losses if row["deferred_steps"]]
+        self.assertEqual((self.results(losses), self.available()), ([("stock.shortfall", "deferred")], 0))
         for order in (row["id"] for row in losses if row["release_steps"]):
             self.assertEqual(self.results(losses, "--release", order, status=FAILURE), [("order.place", "blocked")])
         self.cluster.ctl("sku", "adjust", "A", "+10")
         for _ in range(2):  # the cluster recognizes the write-off even without the journal
             self.apply(losses, "--deferred", shortfall)
             self.journal.write_text("".join(line for line in self.journal.read_text().splitlines(True) if shortfall not in line))
-        self.apply(losses, "--deferred", sale)
-        self.assertEqual((self.available(), self.cluster.ctl_json("sale", "get", "S")["phase"]), (9, "open"))
-        self.assertIn(("eligibility.grant", "applied"), self.results(losses))  # the paused sale had refused it
+        self.assertEqual(self.available(), 9)
         self.apply(losses, "--deferred", shortfall)  # so that the journal has it again
         self.release(losses, "b")
         self.assertEqual(self.available(), 10)

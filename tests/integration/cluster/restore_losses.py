@@ -12,7 +12,6 @@ import time
 import unittest
 
 import harness
-import first_format
 import node_link
 from clients.metrics import metric
 from cluster import Cluster
@@ -33,14 +32,6 @@ class Losses(unittest.TestCase):
         self.postgres = ["--postgres-url", self.latin1() if "extras" in self.id() else self.database.url]
         self.options = [*self.postgres, "--shards", "4"]
         self.cluster = Cluster(BUILD, nodes=1, node_options=self.options)
-        if "first_format" in self.id():
-            self.cluster.holdfastd = first_format.program(BUILD)
-        elif "units_and_money" in self.id() or "format_6" in self.id():  # these raise it to format 6
-            self.cluster.holdfastd = first_format.program(BUILD, 5)
-        elif "format_7" in self.id():
-            self.cluster.holdfastd = first_format.program(BUILD, 7)
-        elif "Format8" in self.id():
-            self.cluster.holdfastd = first_format.program(BUILD, 8)
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.enterContext(self.cluster)
         self.backup = self.cluster.path("backup")
@@ -480,15 +471,13 @@ class Losses(unittest.TestCase):
         self.resume()
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_a_lost_catalogue_needs_more_than_format_7(self):
+    def test_a_lost_catalogue_is_created_again(self):
         self.cluster.stage.put_sku("A", 5)
         self.save()
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.cluster.ctl("sale", "put", "S", "--catalogue", "--currency", "EUR")
         self.order("ann", quantity=2)
         _, losses = self.lose()
-        self.assertEqual([row["tasks"] for row in losses if row["kind"] == "sale"], [["raise_format"]])
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
+        self.assertEqual([row["tasks"] for row in losses if row["kind"] == "sale"], [[]])
         self.repeat(losses)
         self.resume()
         self.assertEqual(self.sellable(), 3)
@@ -636,21 +625,6 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("sku", "count", "A", "11")
         self.assertEqual(self.sellable("shop"), 5)
 
-    def test_a_shortfall_pauses_a_lost_catalogue_in_format_7(self):
-        self.cluster.stage.put_sku("A", 1)
-        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 5}])
-        self.save()
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
-        self.open_catalogue()
-        self.order("a")
-        self.order("b")
-        _, losses = self.lose()
-        self.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
-        self.repeat(losses)
-        self.assertEqual([(row["action"], row["details"]["units"]) for row in self.resume() if row["kind"] == "stock"],
-                         [("held_back", 1), ("manual", 1)])
-        self.assertEqual((self.cluster.stage.place("shop", "c", "c").code, self.available()), ("SALE_PAUSED", 0))
-
     def test_the_cost_of_lost_carts_is_not_multiplied_by_the_history(self):
         def post(path, body):
             return self.cluster.stage.expect(200 if "counts" in body else 201, "POST", path, body, who="admin", listener="admin",
@@ -766,18 +740,6 @@ class Losses(unittest.TestCase):
         again = erase()
         self.assertEqual((again["orders"], again["pseudonym"], traces()), (1, erased["pseudonym"], ""))
         self.cluster.ctl("audit", *self.postgres)
-
-    def test_a_short_part_pauses_the_sales_of_its_kits_in_format_7(self):
-        self.cluster.stage.put_sku("cup", 1)
-        self.cluster.ctl_json("sku", "put", "pair", "--part", "cup=2")
-        self.cluster.stage.put_sale("S", ["pair"], offers=[{"sku": "pair", "unit_price": 250, "oversell_allowance": 3}])
-        self.save()
-        self.bought("a", "pair")
-        self.repeat(self.lose()[1])
-        self.resume()
-        self.assertEqual(self.cluster.stage.place("S", "b", "b", "pair").code, "SALE_PAUSED")
-        self.cluster.ctl_json("sale", "resume", "S")
-        self.assertEqual(self.sellable(sku="pair"), 2)
 
     def test_lost_exchanges(self):
         self.sale({"M": 9, "L": 2, "cheap": 5, "cap": 5}, [("outfit", "M", "cap")])
@@ -955,7 +917,7 @@ class Losses(unittest.TestCase):
             FROM holdfast.outbox o JOIN holdfast.set_aside a
                 ON a.kind = 'event' AND (a.content ->> 'sequence')::bigint = o.sequence"""), "t|t|t")
 
-    def test_lost_goodwill_keeps_its_mark_after_a_restore_to_format_7(self):
+    def test_lost_goodwill_keeps_its_mark(self):
         self.sale({"A": 9})
         part, whole = self.bought("a", "A", 2), self.bought("b", "A", 1)
         self.cluster.ctl_json("order", "refund", whole, "--line", "A", "--amount", "0")  # so that its goodwill ends it
@@ -964,18 +926,14 @@ class Losses(unittest.TestCase):
             self.wait_persisted()
             return self.database.sql("SELECT coalesce(goodwill_amount, 0) FROM holdfast.orders ORDER BY user_id").split()
 
-        def raise_format():
-            self.cluster.ctl_json("cluster", "format", "raise", "--to", "8", "--confirm", "8")
         self.save()
-        raise_format()
         self.cluster.ctl_json("order", "refund", part, "--amount", "30", "--goodwill")
         self.cluster.ctl_json("order", "refund", part, "--amount", "20")
         self.cluster.ctl_json("order", "refund", whole, "--amount", "250", "--goodwill")
         _, losses = self.lose()
         refunds = {row["amount"]: (row["details"]["goodwill"], row["tasks"]) for row in losses if row["kind"] == "refund"}
-        self.assertEqual(refunds, {30: (True, ["raise_format"]), 20: (False, []), 250: (True, ["raise_format"])})
+        self.assertEqual(refunds, {30: (True, []), 20: (False, []), 250: (True, [])})
         self.assertEqual(goodwill(), ["0", "0"])
-        raise_format()
         self.repeat(losses)
         self.resume()
         self.assertEqual(goodwill(), ["30", "250"])
@@ -996,15 +954,10 @@ class Losses(unittest.TestCase):
             found = [self.cluster.ctl_json("order", "get", order) for order in (*orders, holder)]
             return self.stock(), [(o["status"], o["refunded_amount"], [line["refunded"] for line in o["lines"]]) for o in found]
 
-        def raise_format():
-            self.cluster.ctl_json("cluster", "format", "raise", "--to", "6", "--yes")
         self.save()
-        raise_format()
         refund(fee, "A=3", 700, "--restock")
         before = state()
         _, losses = self.lose()
-        self.assertIn("raise the data format", next(row["description"] for row in losses if row["id"] == fee))
-        raise_format()
         self.repeat(losses)
         self.resume()
         self.assertEqual(state(), before)
@@ -1200,12 +1153,9 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("audit", *self.postgres)
 
         self.database.run("stop")
-        self.check_count_without_database(count)
+        self.assertEqual((count("A", 9, None, "blind"), self.available()), (None, 5))
         self.assertEqual((count("A", 5, 2, "told"), self.available()), (None, 3))
         self.assertEqual(self.sellable(), 3)
-
-    def check_count_without_database(self, count):
-        self.assertEqual((count("A", 9, None, "blind"), self.available()), (None, 5))
 
     def count_by_tool(self, sku, units, unshipped, key):
         done = self.cluster.ctl("sku", "count", sku, units, "--idempotency-key", key, "-o", "json",
@@ -1351,34 +1301,6 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 0)
         self.cluster.ctl("audit", *self.postgres)
 
-    def test_lost_preorders_pause_their_sale_in_format_7(self):
-        self.cluster.stage.put_sku("A", 1)
-        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
-        self.save()
-        self.cluster.ctl_json("sale", "pause", "S")
-        self.cluster.ctl_json("sale", "resume", "S")
-        for user in "abcd":
-            self.pay(self.order(user))
-        self.cluster.ctl_json("sale", "put", "S", "--offer", "A=250,oversell=5")
-        self.wait_persisted()
-        self.restore()
-        losses = self.adopt()["losses"]
-        self.assertIn("3 more units", json.dumps(losses))
-        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), losses)
-        self.assertEqual([row["action"] for row in losses if row["kind"] == "order"], ["held_back", "manual", "manual", "manual"])
-        self.repeat(losses)
-        self.assertNotIn(("sale", "S"), self.unrepeated())
-        losses = self.resume()
-        self.assertIn("3 more units", json.dumps(losses))
-        self.repeat(losses)
-        self.assertEqual(self.cluster.stage.place("S", "e", "e").code, "SALE_PAUSED")
-        advice = {row["kind"]: row["description"].partition("run: ")[2] for row in losses if row["action"] == "manual"}
-        self.shell(advice["sale"])
-        self.assertEqual(self.sellable(), 2)
-        self.cluster.ctl_json("sku", "adjust", "A", "+10")
-        self.shell(advice["stock"])
-        self.assertEqual(self.available(), 5)  # of 11 units, 6 are ordered
-
     def test_missing_units_and_refunded_preorders_add_no_stock(self):
         """broken has missing units in the backup, and early has received fewer than none. mixed gets missing units from its
         write-off, and late comes to have received fewer than none through a listed refund."""
@@ -1409,31 +1331,6 @@ class Losses(unittest.TestCase):
         self.repeat(self.resume())
         self.assertEqual(left_to_sell(), before)
         self.cluster.ctl("audit", *self.postgres)
-
-    def test_late_payments_are_judged_as_before_in_format_6(self):
-        stage = self.cluster.stage
-        self.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
-        self.cluster.shop("S", "A", units=2, payment_timeout_ms=1000, late_payment="refund")
-        self.cluster.shop("lenient", "B", units=1, payment_timeout_ms=1000, late_payment="accept_if_available")
-        in_time, too_late, delivered = orders = [self.order("a"), self.order("b"), self.order("c", "lenient", "B")]
-        self.cluster.wait("the orders expire", lambda: {self.status(order) for order in orders} == {"expired"})
-        self.cluster.ctl_json("sku", "adjust", "--", "B", "-1")
-        self.save()
-        body = json.dumps({"type": "payment.succeeded", "order_id": in_time, "amount": 250, "currency": "EUR",
-                           "paid_at": self.cluster.ctl_json("order", "get", in_time)["created_at"]}).encode()
-        stage.call("POST", "/v1/payments/events", body, headers=stage.signature("in-time", body))
-        self.pay(too_late)
-        self.cluster.ctl_json("order", "refund", too_late)
-        self.cluster.ctl_json("sku", "adjust", "B", "+1")
-        self.pay(delivered)
-        self.assertEqual([self.status(order) for order in orders], ["paid", "refunded", "paid"])
-        self.wait_persisted()
-        self.restore()
-        losses = self.adopt()["losses"]
-        self.assertEqual({(row["id"], row["action"]) for row in losses if row["id"] in orders},
-                         {(in_time, "replayed"), (delivered, "held_back")})
-        self.assertEqual(self.status(in_time), "paid")
-        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), losses)
 
     def assert_adoption_keeps_hold(self, reason):
         self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres, says=reason)
@@ -1595,14 +1492,6 @@ class Losses(unittest.TestCase):
         self.cluster.ctl_json("migrate", "up", *self.postgres)
         self.cluster.ctl_json("backup", "restore", folder, self.backup, "--index", index, *self.postgres)
         self.assert_adoption_keeps_hold("was rebuilt")
-
-    def test_the_first_format_does_not_end_the_hold(self):
-        self.cluster.shop("S", "A", units=2)
-        self.order("saved")
-        self.save()
-        self.cluster.ctl_json("sku", "adjust", "--", "A", "-1")
-        self.restore()
-        self.assert_adoption_keeps_hold("changes to stock")
 
     def test_selling_resumes_if_nothing_is_lost(self):
         self.cluster.shop("S", "A", units=3)

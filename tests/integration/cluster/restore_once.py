@@ -70,14 +70,12 @@ def test_a_copy_of_the_list_releases_nothing_again() -> None:
 
 
 def test_a_lost_order_is_shipped_or_released_once() -> None:
-    with open_shop(in_format_8=True) as shop:
+    with open_shop() as shop:
         shop.save()
         shipped, released, later = shop.sell(hat=2, mug=1), shop.sell(hat=1), shop.sell(hat=3)
         losses = shop.restore()
         shop.resume()
-        shop.cluster.ctl("cluster", "apply-losses", shop.copy_list(losses), "--shipped", shipped, status=REFUSED, says="format 9")
-        shop.raise_format()
-        shop.cluster.wait("the withheld units are imported", lambda: shop.figures("hat", "on_hand") == (8,))
+        assert shop.figures("hat", "on_hand") == (8,)
         for options in ["--shipped", "0000A1C000R07"], ["--shipped", shipped, "--release", shipped]:
             shop.cluster.ctl("cluster", "apply-losses", shop.copy_list(losses), *options, status=USAGE)
         shop.save()

@@ -237,13 +237,12 @@ def test_imported_shipments_reach_no_webhook() -> None:
         assert types == "order.shipment_imported", types
 
 
-def test_the_raise_is_lost_too() -> None:
-    with open_shop(in_format_8=True) as shop:
+def test_the_first_shipments_and_a_floor_are_lost() -> None:
+    with open_shop() as shop:
         shop.sell(hat=2)
         began = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
         returned, exchanged = shop.sell(mug=3), shop.sell(mug=2)
         shop.save()
-        shop.raise_format()
         import_shipments(shop, began)
         shop.ctl("sku", "put", "mug", "--floor", -1)
         for order in returned, exchanged, shop.sell(mug=2):
@@ -253,17 +252,11 @@ def test_the_raise_is_lost_too() -> None:
         shelves = read_shelves(shop)
 
         losses = restore(shop)
-        path = shop.copy_list(losses)
-        reports = shop.ctl("cluster", "apply-losses", path, "--yes", *shop.postgres, status=FAILURE)
-        assert all("raise_format" in report["tasks"] for report in reports if report["result"] == "failed"), reports
-        shop.resume()
+        assert [row["action"] for row in losses if row["id"] == "imported"] == ["replayed"]
+        shop.apply(losses)
+        finish(shop, shelves)
         shop.ctl("sku", "count", "mug", 8)  # It includes the 2 that the lost order has shipped.
         assert shop.figures("mug", "received") == (6,)
-        shop.raise_format()
-        shop.ctl("cluster", "apply-losses", path, "--yes", *shop.postgres)
-        assert [row["action"] for row in losses if row["id"] == "imported"] == ["manual"]
-        import_shipments(shop, began)
-        assert read_shelves(shop) == shelves, (read_shelves(shop), shelves)
         check_older_totals(shop, "mug", 8)
         shop.audit()
 

@@ -88,17 +88,6 @@ test('ctl-rollback', find_program('python3'), args: [files('rollback.py'), meson
 test('ctl-rollback-cases', find_program('python3'),
   args: [files('rollback.py'), meson.project_build_root(), '--except', rollback_sample],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
-test('ctl-rollback-format-7', find_program('python3'),
-  args: [files('rollback.py'), meson.project_build_root(), '--format-7', '--except', 'three_hosts_with_the_backup',
-    'three_hosts_with_the_backup_elsewhere'],
-  depends: [format_7, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
-test('ctl-rollback-format-8', find_program('python3'),
-  args: [files('rollback.py'), meson.project_build_root(), '--format-8', 'hold_and_recovery', 'overruled_with_the_backup_elsewhere'],
-  depends: [format_8, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'faults', timeout: 600)
-test('ctl-rollback-format-8-cases', find_program('python3'),
-  args: [files('rollback.py'), meson.project_build_root(), '--format-8', '--except', 'hold_and_recovery',
-    'overruled_with_the_backup_elsewhere'],
-  depends: [format_8, holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'chaos', timeout: 1200)
 test('ctl-recover-checkout', find_program('python3'), args: [files('recover_checkout.py'), meson.project_build_root()],
   depends: [holdfastctl, holdfastd, holdfast_gateway, holdfast_relay], suite: 'cluster', timeout: 600)
 

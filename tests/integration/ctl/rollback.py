@@ -1,51 +1,24 @@
 #!/usr/bin/env python3
 """Hosts that are put back to a copy of their disks, while PostgreSQL keeps running: the hold, and `holdfastctl recover`.
 
-Usage: rollback.py BUILD [--format-7 | --format-8] [TEST...]
-
-With either option, the clusters begin in that data format, as upgraded ones have it.
+Usage: rollback.py BUILD [TEST...]
 """
 import contextlib
-import functools
 import json
 import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import uuid
 
 import harness
-import first_format
 import own_network
 from holdfastctl import FAILURE, REFUSED
 from private_pg import PrivatePostgres, psql
 from processes import wait
 from recover import PLAIN, UNITS, Host, Shop
 from skips import require_postgres
-
-
-class UpgradedShop(Shop):
-    """Its clusters begin in an earlier data format."""
-
-    def __init__(self, server, name, data_format):
-        super().__init__(server, name)
-        self.data_format = data_format
-
-    def begin(self, hosts):
-        program = first_format.program(harness.build(), self.data_format)
-        with contextlib.ExitStack() as stack:
-            for host in hosts:
-                node = stack.enter_context(subprocess.Popen([program, "--config", host.dir / "node.ini"]))
-                stack.callback(node.terminate)
-            wait("the format",
-                 lambda: (hosts[0].ctl_json("cluster", "format", status=None) or {}).get("format") == self.data_format)
-
-    def set_up(self, **how):
-        host = super().set_up(**how)
-        self.begin([host])
-        return host
 
 
 def copy_disk(host):
@@ -158,7 +131,7 @@ def test_hold_and_recovery(shop):
         host.ctl("cluster", "resume", "--yes", status=REFUSED, says="holdfastctl recover")
         host.ctl("audit", "--wait", "1s", status=FAILURE)
         assert "restore a backup" not in host.ctl("status", status=FAILURE).stderr
-        check_mark_is_repeated(shop, host)
+        check_mark_is_repeated(host)
     with database_away(shop), host.running():
         refuses_orders(host)
     with host.running():  # Its term is now above the database's.
@@ -177,19 +150,14 @@ def test_hold_and_recovery(shop):
         assert "adopt" not in host.ctl("persist", "status", status=FAILURE, says="rollback.md").stderr
 
 
-def check_mark_is_repeated(shop, host):
+def check_mark_is_repeated(host):
     """A node of the other history can skip the log entry that began the hold, so later entries must store it again."""
-    if not isinstance(shop, UpgradedShop):
-        def count_commands():
-            return re.search(r'^holdfast_proposals_total\{result="ok"\} (\d+)', host.ctl("node", "metrics", 1).stdout, re.M)[1]
-        assert host.ctl_json("lease", "list") == []
-        for _ in range(2):  # Nothing else is proposed meanwhile.
-            before = count_commands()
-            wait("another command", lambda: count_commands() != before)
-        return
-    mark, = host.ctl_json("lease", "list")
-    host.ctl("lease", "release", mark["name"], "--owner", mark["owner"], "--token", mark["token"])
-    wait("a new mark", lambda: host.ctl_json("lease", "list"))
+    def count_commands():
+        return re.search(r'^holdfast_proposals_total\{result="ok"\} (\d+)', host.ctl("node", "metrics", 1).stdout, re.M)[1]
+    assert host.ctl_json("lease", "list") == []
+    for _ in range(2):  # Nothing else is proposed meanwhile.
+        before = count_commands()
+        wait("another command", lambda: count_commands() != before)
 
 
 def check_review(host, order):
@@ -306,7 +274,7 @@ def test_reused_order_ids(shop):
 
 
 def test_last_units_sold_twice(shop):
-    """Both SKUs are oversold. Format 7 instead takes a unit from the restored order of A, and has a shortfall of B."""
+    """Both SKUs are oversold."""
     def leave_one_of_each(host):
         host.ctl("sku", "write-off", "A", UNITS - 2, "--yes")
         host.ctl("sku", "put", "B")
@@ -324,21 +292,14 @@ def test_last_units_sold_twice(shop):
     with database_away(shop), host.running():
         buy_both("bob")
         host.copy_backup("followed")
-    in_format_7 = isinstance(shop, UpgradedShop) and shop.data_format == 7
-    field, lacking = ("missing", {"A": 1}) if in_format_7 else ("oversold", {"A": 1, "B": 1})
+    lacking = {"A": 1, "B": 1}
     recover(shop, host, says=f"too few units for all of their orders: {len(lacking)}")
     with host.running():
         rows = save_losses(host)
-        assert {row["id"]: row["details"][field] for row in rows if "cover_missing_units" in row["tasks"]} == lacking
+        assert {row["id"]: row["details"]["oversold"] for row in rows if "cover_missing_units" in row["tasks"]} == lacking
         host.resume()
-        if in_format_7:
-            shortfall, order = [row for row in rows if row["obstacle"] == "not_in_stock"]
-        else:
-            order = next(row for row in rows if row["kind"] == "order")
+        order = next(row for row in rows if row["kind"] == "order")
         release = ["cluster", "apply-losses", "losses.json", "--release", order["id"], "--yes"]
-        if in_format_7:
-            assert f"--deferred {shortfall['key']}" in host.ctl(*release, status=FAILURE).stdout
-            release += ["--deferred", shortfall["key"]]
         for _ in range(2):
             host.ctl(*release)
             assert [(sku["available"], sku["missing"]) for sku in host.ctl_json("sku", "list")] == [(0, 0), (0, 0)]
@@ -500,8 +461,6 @@ def three_hosts(shop, *, with_backup):
     one, two, three = hosts = [Host(pathlib.Path(f"host-{n}").resolve()) for n in (1, 2, 3)]
     for n, host in enumerate(hosts, 1):
         host.set_up(f"host-{n}.bundle")
-    if isinstance(shop, UpgradedShop):
-        shop.begin(hosts)
     with two.serve(), three.serve(), one.running():
         one.open_sale()
         buy(one, "before")
@@ -539,18 +498,13 @@ def test_three_hosts_with_the_backup_elsewhere(shop):
 
 def main():
     require_postgres()
-    new_shop = Shop
-    for data_format in 7, 8:
-        if f"--format-{data_format}" in sys.argv:
-            sys.argv.remove(f"--format-{data_format}")
-            new_shop = functools.partial(UpgradedShop, data_format=data_format)
     for number in 1, 2, 3:
         subprocess.run(["ip", "address", "add", f"10.0.0.{number}/32", "dev", "lo"], check=True)
 
     @contextlib.contextmanager
     def shop(name):
         with tempfile.TemporaryDirectory(prefix="holdfast-rollback-", dir="/var/tmp") as folder, contextlib.chdir(folder):
-            yield new_shop(server, name)
+            yield Shop(server, name)
 
     with PrivatePostgres() as server:
         harness.run_tests(globals(), fixture=shop)

@@ -7,16 +7,12 @@ import contextlib
 import subprocess
 
 import harness
-import first_format
 from clients.times import at
-from cluster import Cluster
 from clusters.persisting import DatabaseCopy, cluster_with_postgres, persister, wait_persisted
 from holdfastctl import REFUSED
 from skips import require_postgres
 
 BUILD = harness.build()
-RAISE = "cluster format raise --to 9"
-WITHHELD = "withheld for lost orders"
 REBUILD = "holdfastctl backup restore"
 
 
@@ -72,14 +68,10 @@ class Shop:
     def wait_for_archive(self, order):
         self.cluster.wait("archived orders can be read", lambda: self.cluster.ctl_succeeds("order", "get", order))
 
-    def raise_format(self):
-        self.ctl(*RAISE.split(), "--yes")
-
 
 @contextlib.contextmanager
-def open_shop(in_format_8=False):
-    node = first_format.program(BUILD, 8) if in_format_8 else None
-    with cluster_with_postgres(BUILD, "--idempotency-retention", "1s", "--shards", "2", holdfastd=node) as (cluster, server, url):
+def open_shop():
+    with cluster_with_postgres(BUILD, "--idempotency-retention", "1s", "--shards", "2") as (cluster, server, url):
         yield Shop(cluster, server, url)
 
 
@@ -88,7 +80,7 @@ def check_backup_is_named_first(shop):
     backup = shop.cluster.start_backup(shop.cluster.path("backup"), "--no-postgres")
     shop.cluster.wait("the backup reports", lambda: shop.cluster.ctl_json("status", status=None)["backup_age_ms"] is not None)
     said = shop.accept_loss("--dry-run")
-    assert "continuous backup" in said.splitlines()[0] and REBUILD in said.splitlines()[1] and RAISE not in said, said
+    assert "continuous backup" in said.splitlines()[0] and REBUILD in said.splitlines()[1], said
     backup.stop()
 
 
@@ -165,32 +157,28 @@ def test_shipped_units_are_rewritten():
         assert shop.cluster.ctl_json("persist", "accept-loss", "--postgres-url", shop.url)["orders"] == 0
 
 
-def test_loss_in_format_8_is_recorded_after_the_raise():
-    with open_shop(in_format_8=True) as shop:
+def test_loss_of_an_earlier_release_is_recorded():
+    """Before data format 9, an accepted loss left only its audit entry. The test makes one of the entry of a run without a loss."""
+    with open_shop() as shop:
         refunded, intact, handed = shop.sell_cart(), shop.sell_cart(), shop.sell_cart()
         shop.sell_cart()
-        copy = shop.copy_database()
-        shop.ctl("order", "refund", refunded, "--restock")
         shop.wait_for_orders_in_memory(0)
-        shop.put_back(copy)
-        said = shop.accept_loss("--yes")
-        assert "cannot record the loss" in said and RAISE in said and WITHHELD not in said, said
-        shop.wait_for_archive(refunded)
-
-        assert "persist accept-loss" in shop.ctl(*RAISE.split(), "--yes").stderr
-        shop.cluster.wait("the audit log has the loss", lambda: shop.server.sql(
+        shop.accept_loss()
+        shop.cluster.wait("the audit log has that run", lambda: shop.server.sql(
             "SELECT 1 FROM holdfast.audit_log WHERE action = 'persist.accept-loss'", shop.url))
+        shop.server.sql("UPDATE holdfast.audit_log SET reason = 'persist accept-loss: events 5 to 7'"
+                        " WHERE action = 'persist.accept-loss'", shop.url)
         assert "was accepted earlier" in shop.accept_loss("--dry-run")
         assert "accepted earlier is recorded" in shop.accept_loss()
         shop.ctl("order", "refund", refunded, "--restock", status=REFUSED, says="ORDER_OUTDATED")
         shop.ctl("order", "refund", intact, "--restock", "--accept-outdated")
         shop.ctl("order", "exchange", handed, "--user", "friend", "--accept-outdated")
-        assert shop.available("mug") == 6
+        assert shop.available("mug") == 5
 
 
 def test_interrupted_run_is_found_on_the_nodes():
     """The run ends after it has moved the watermarks, and PostgreSQL gets no audit entries."""
-    with open_shop(in_format_8=True) as shop:
+    with open_shop() as shop:
         refunded, _ = shop.sell_cart(), shop.sell_cart()
         shop.server.sql("""CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE $$not now$$; END';
             CREATE TRIGGER skip BEFORE INSERT ON holdfast.audit_log EXECUTE FUNCTION skip()""", shop.url)
@@ -211,36 +199,10 @@ def test_interrupted_run_is_found_on_the_nodes():
         shop.server.sql("DROP TRIGGER skip ON holdfast.outbox", shop.url)
         shop.accept_loss("--yes")
 
-        shop.raise_format()
         assert "was accepted earlier" in shop.accept_loss("--dry-run")
         assert "accepted earlier is recorded" in shop.accept_loss()
         shop.wait_for_archive(refunded)
         shop.ctl("order", "refund", refunded, "--restock", status=REFUSED, says="ORDER_OUTDATED")
-
-
-def test_lost_withheld_units_get_a_warning():
-    """A restore in format 8 withholds a hat, and PostgreSQL loses that entry of the stock history."""
-    with open_shop(in_format_8=True) as shop:
-        snapshot, postgres = shop.cluster.path("snapshot"), ("--postgres-url", shop.url)
-        wait_persisted(shop.cluster)
-        shop.ctl("snapshot", "save", snapshot)
-        shop.sell_hat("ann")
-        wait_persisted(shop.cluster)
-        shop.cluster.node(1).kill()
-        with contextlib.closing(Cluster(BUILD, nodes=1, node_options=shop.cluster.node_options)) as restored:
-            restored.restore(snapshot)
-            restored.start_all()
-            shop.cluster, shop.ctl = restored, restored.ctl
-            shop.ctl("persist", "adopt", snapshot, "--cluster-id", restored.id, "--yes", *postgres)
-            copy = shop.copy_database()
-            shop.ctl("cluster", "resume", "--yes", *postgres)
-            assert shop.available("hat") == 7
-            shop.ctl("order", "cancel", shop.reserve())
-            shop.wait_for_orders_in_memory(0)
-            shop.put_back(copy)
-            assert WITHHELD in shop.accept_loss("--dry-run")
-            shop.raise_format()
-            assert WITHHELD in shop.accept_loss("--yes")
 
 
 def test_nothing_is_recorded_without_a_loss():

@@ -73,7 +73,7 @@ test('postgres-lost', system_python, args: [files('postgres_lost.py'), meson.pro
 
 # It returns to a copy that is older than the retention time.
 test('postgres-accepted-loss', system_python, args: [files('accepted_loss.py'), meson.project_build_root()],
-  depends: [format_8, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # holdfast-relay, a private PostgreSQL and receivers that fail in every way. One of them:
 # tests/integration/postgres/relay_webhooks.py build test_gone

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from typing import Any
 
 import harness
-import first_format
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres, wait_persisted
 
@@ -17,12 +16,11 @@ Rows = list[dict[str, Any]]
 
 
 class Shop:
-    def __init__(self, stack: contextlib.ExitStack, *options: str, nodes: int = 1, in_format_8: bool = False) -> None:
+    def __init__(self, stack: contextlib.ExitStack, *options: str, nodes: int = 1) -> None:
         self.stack = stack
         self.options = ["--idempotency-retention", f"{RETENTION_S}s", "--shards", "2", *options]
-        node = first_format.program(BUILD, 8) if in_format_8 else None
         self.cluster, self.server, self.url = stack.enter_context(
-            cluster_with_postgres(BUILD, *self.options, nodes=nodes, shop_key=True, holdfastd=node))
+            cluster_with_postgres(BUILD, *self.options, nodes=nodes, shop_key=True))
         self.postgres = ["--postgres-url", self.url]
         self.backup = self.cluster.path("backup")
         for sku in "mug", "hat":
@@ -31,9 +29,6 @@ class Shop:
 
     def ctl(self, *words: object, **how: Any) -> Any:
         return self.cluster.ctl_json(*words, **how)
-
-    def raise_format(self) -> None:
-        self.cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
 
     def reserve(self, **units: int) -> str:
         lines = [word for sku, count in units.items() for word in ("--line", f"{sku}={count}", "--price", f"{sku}=100")]
@@ -100,9 +95,9 @@ class Shop:
 
 
 @contextlib.contextmanager
-def open_shop(*options: str, in_format_8: bool = False) -> Iterator[Shop]:
+def open_shop(*options: str) -> Iterator[Shop]:
     with contextlib.ExitStack() as stack:
-        yield Shop(stack, *options, in_format_8=in_format_8)
+        yield Shop(stack, *options)
 
 
 def results(reports: Rows) -> list[str]:

@@ -51,8 +51,8 @@ static const struct ctl_command commands[] = {
      "An empty database is loaded from the saved dump with pg_restore, and the role that connects\n"
      "becomes the owner. A database that is older than FILE, such as one from your own backup, is\n"
      "rolled forward from the log. A database that is newer is not changed, and one that belongs\n"
-     "to another cluster is refused. If the command is interrupted, run it again. A schema that\n"
-     "is too old for the data format of FILE is migrated first.",
+     "to another cluster is refused. If the command is interrupted, run it again. The schema\n"
+     "of an earlier release is migrated first.",
      "holdfastctl backup restore /mnt/backup shop.snapshot --postgres-url postgresql://holdfast@db1/shop\n"
      "holdfastctl backup restore /mnt/backup shop.snapshot --time 2026-12-24T17:59:00Z --no-postgres\n",
      OPERANDS({"DIR", CTL_DIRECTORY, NULL, "backup directory, or the folder of one cluster in it",

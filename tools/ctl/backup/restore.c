@@ -161,7 +161,6 @@ static void describe_point(const struct replay *replay, struct restore_point *po
     point->last_event = engine_events_next(e) > 0 ? engine_events_next(e) - 1 : 0;
     point->audit_id = engine_read_audit_log(e, 0, &newest, 1) > 0 ? newest.id : 0;
     point->shards = replay_database_shards(replay);
-    point->schema = replay_schema_needed(replay);
 }
 
 /* point->shards stays 0 if the cluster has no database. is_guess: the user has not said which of

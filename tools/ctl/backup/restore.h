@@ -12,7 +12,6 @@ struct restore_point {
     uint64_t last_event;
     uint64_t audit_id; /* of the newest entry; 0: there is none */
     uint32_t shards;
-    uint32_t schema; /* the last migration that its data format needs */
 };
 
 /* Lists the clusters' folders in the operand DIR. Fails with a message if there is none. */

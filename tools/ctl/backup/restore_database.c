@@ -1,8 +1,7 @@
 /* The PostgreSQL part of backup restore.
  *
- * An empty database gets a dump (restore_dumps.c). A schema that is too old for the restored
- * data format is migrated. A database that is behind the restored state is
- * rolled forward from the log (server/start/replay_database.h). One that is ahead is left alone,
+ * An empty database gets a dump (restore_dumps.c). Every schema is migrated. A database that is behind the
+ * restored state is rolled forward from the log (server/start/replay_database.h). One that is ahead is left alone,
  * because persist adopt rewinds it. Every step commits atomically and depends only on what the
  * database holds, so an interrupted run can be repeated. */
 #include <inttypes.h>
@@ -11,6 +10,7 @@
 #include <string.h>
 
 #include "server/start/replay_database.h"
+#include "storage/postgres/schema/migrate.h"
 #include "tools/ctl/backup/restore.h"
 #include "tools/ctl/postgres/history_split.h"
 #include "tools/ctl/restore/resume.h"
@@ -62,16 +62,15 @@ static enum ctl_exit inspect_server(struct ctl *ctl, struct ctl_servers *s, size
     return rv;
 }
 
-/* A dump can be older than the `migrate up` that came before a raise of the data format. */
-static enum ctl_exit migrate_old_dumps(struct ctl *ctl, const struct ctl_servers *s,
-                                       const struct restore_point *point)
+/* The dump, or the database, can be that of an earlier release. A server without a schema is left to read_state. */
+static enum ctl_exit migrate_servers(struct ctl *ctl, const struct ctl_servers *s)
 {
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; i < s->known.count && rv == CTL_OK; i++) {
         char version[16];
         if (postgres_value(s->connections[i], "SELECT max(version) FROM holdfast.schema_migrations",
                            NULL, version, sizeof version) > 0 &&
-            strtoul(version, NULL, 10) < point->schema) {
+            strtoul(version, NULL, 10) < migrations_count) {
             rv = migrate_if_needed(ctl, &s->known.items[i]);
         }
     }
@@ -110,9 +109,8 @@ static enum ctl_exit read_audit_log(struct ctl *ctl, PGconn *c, struct replay_da
     static const struct postgres_statement statement = {
         .sql = "SELECT id, number FROM holdfast.audit_log ORDER BY id DESC LIMIT 1"};
     json_t *records = NULL;
-    database->has_audit_log = has_table(c, "holdfast.audit_log");
-    enum ctl_exit rv =
-        database->has_audit_log ? postgres_read(ctl, c, &statement, &records) : CTL_OK;
+    database->has_audit_log = true;
+    enum ctl_exit rv = postgres_read(ctl, c, &statement, &records);
     database->audit_id = member(json_array_get(records, 0), "id");
     database->audit_number = member(json_array_get(records, 0), "number");
     json_decref(records);
@@ -156,7 +154,7 @@ static enum ctl_exit read_state(struct ctl *ctl, struct ctl_servers *s,
 
 static bool is_behind(const struct replay_database *database, const struct restore_point *point)
 {
-    bool behind = database->has_audit_log && database->audit_id < point->audit_id;
+    bool behind = database->audit_id < point->audit_id;
     for (uint32_t shard = 0; shard < database->shards; shard++) {
         behind = behind || database->watermarks[shard] < point->last_event;
     }
@@ -220,7 +218,7 @@ static enum ctl_exit catch_up(struct ctl *ctl, struct ctl_servers *s,
     rv = rv == CTL_OK ? history_split_find_in_file(ctl, s, ctl_text(ctl, "FILE"), &split) : rv;
     rv = rv == CTL_OK ? history_split_check(&split) : rv;
     rv = rv == CTL_OK ? resume_mark_rebuilt(s, point->folder->cluster_id) : rv;
-    if (rv == CTL_OK && database->has_audit_log) {
+    if (rv == CTL_OK) {
         rv = losses_mark_dump(s->connections[0], database->audit_id, point->audit_id);
     }
     return rv == CTL_OK ? roll_forward(ctl, s, point, database) : rv;
@@ -237,7 +235,7 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
         rv = inspect_server(ctl, servers, i, point, &is_empty[i]);
     }
     rv = rv == CTL_OK ? restore_dumps(servers, is_empty, point, &loaded) : rv;
-    rv = rv == CTL_OK ? migrate_old_dumps(ctl, servers, point) : rv;
+    rv = rv == CTL_OK ? migrate_servers(ctl, servers) : rv;
     rv = rv == CTL_OK ? read_state(ctl, servers, &database) : rv;
     if (rv != CTL_OK) {
         return rv;
@@ -249,5 +247,5 @@ enum ctl_exit restore_database(struct ctl *ctl, struct ctl_servers *servers,
         *outcome = loaded ? "restored" : "unchanged";
         rv = loaded ? resume_mark_rebuilt(servers, point->folder->cluster_id) : CTL_OK;
     }
-    return rv == CTL_OK && database.has_audit_log ? losses_settle_webhooks(servers) : rv;
+    return rv == CTL_OK ? losses_settle_webhooks(servers) : rv;
 }

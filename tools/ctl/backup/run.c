@@ -63,9 +63,9 @@ static void close_folder(struct service *s)
 }
 
 /* Until the log has caught up after a start, the backup is as old as its newest file. */
-static void estimate_age(struct service *s, enum backup_kind kind)
+static void estimate_age(struct service *s)
 {
-    const struct backup_files *files = &s->folder.files[kind];
+    const struct backup_files *files = &s->folder.files[BACKUP_SEGMENT];
     if (files->count == 0 || run_jobs_newest_snapshot(&s->jobs) == NULL) {
         return;
     }
@@ -114,7 +114,7 @@ static void open_folder(struct service *s, const uint8_t cluster_id[static CLUST
     s->jobs = (struct run_jobs){
         .options = &s->options, .log = &s->log, .started_ms = clock_monotonic_ms()};
     s->is_restorable = false;
-    estimate_age(s, BACKUP_SEGMENT);
+    estimate_age(s);
     log_info("saving into %s", s->folder.path);
     warn_without_database(s);
 }
@@ -157,9 +157,7 @@ static void report_cb(struct client_call *call, enum client_outcome outcome,
 
 static void update_age(struct service *s)
 {
-    if (s->log.snapshots_only) {
-        estimate_age(s, BACKUP_SNAPSHOT);
-    } else if (s->log.complete_ms != 0 && run_jobs_log_is_usable(&s->jobs)) {
+    if (s->log.complete_ms != 0 && run_jobs_log_is_usable(&s->jobs)) {
         s->restorable_ms = (int64_t)s->log.complete_ms;
         s->is_restorable = true;
     }
@@ -183,7 +181,7 @@ static void send_reports(struct service *s, const struct client_info *cluster)
     for (size_t i = 0; i < cluster->nodes_count; i++) {
         const struct client_node_info *node = &cluster->nodes[i];
         struct report *report = &s->reports[i];
-        if (node->connected && node->serves_backup && !report->is_under_way &&
+        if (node->connected && !report->is_under_way &&
             client_call(client_sync_client(s->ctl->session), &report->call, &request, node->id,
                         uv_now(loop) + REPORT_TIMEOUT_MS, report_cb) == CLIENT_OK) {
             report->is_under_way = true;
@@ -248,7 +246,7 @@ static void save_rest_of_log(struct service *s, uv_timer_t *timer)
         struct client_info cluster;
         client_get_info(client_sync_client(s->ctl->session), &cluster);
         bool has_failed = !run_log_step(&s->log, &cluster);
-        if (s->log.complete_ms >= begun_ms || s->log.snapshots_only) {
+        if (s->log.complete_ms >= begun_ms) {
             return;
         }
         if (has_failed) { /* a connection can come back only while the loop runs */

@@ -97,7 +97,7 @@ static bool is_due(const struct run_jobs *jobs, enum run_job job)
     switch (job) {
     case JOB_VERIFY:
         return usable && !is_same_file(newest, &jobs->checked) &&
-               (log->snapshots_only || log->saved_index >= newest->index || log->writer == NULL);
+               (log->saved_index >= newest->index || log->writer == NULL);
     case JOB_PRUNE:
         return jobs->must_prune && jobs->verified.index != 0;
     case JOB_SNAPSHOT:

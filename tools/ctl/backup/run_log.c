@@ -178,7 +178,7 @@ static int choose_source(struct run_log *log, const struct client_info *cluster,
                         : !node->ready                   ? 3
                         : node->id == cluster->leader_id ? 2
                                                          : node->id != log->source_id;
-        if (node->connected && node->serves_backup && cost < best_cost) {
+        if (node->connected && cost < best_cost) {
             best = (int)i;
             best_cost = cost;
         }
@@ -247,7 +247,7 @@ static void check_gap(struct run_log *log, const struct client_info *cluster)
     uint64_t trimmed_id = 0;
     for (size_t i = 0; cluster->leader_serves && i < cluster->nodes_count; i++) {
         const struct run_source *source = source_at(log, cluster, i);
-        if (!is_serving(&cluster->nodes[i]) || !cluster->nodes[i].serves_backup) {
+        if (!is_serving(&cluster->nodes[i])) {
             continue;
         }
         if (!source->has_trimmed) {
@@ -257,23 +257,6 @@ static void check_gap(struct run_log *log, const struct client_info *cluster)
     }
     if (trimmed_id != 0 && !log->has_differed && !run_log_has_two_histories(log)) {
         start_after_checkpoint(log, trimmed_id);
-    }
-}
-
-static void explain_no_source(struct run_log *log, const struct client_info *cluster)
-{
-    bool has_node = false;
-    for (size_t i = 0; i < cluster->nodes_count; i++) {
-        has_node = has_node || is_serving(&cluster->nodes[i]);
-    }
-    if (has_node) {
-        log_repeated(&log->outdated, LOG_LEVEL_WARN,
-                     "the nodes run an earlier release that cannot send its log: only snapshots "
-                     "are saved until they are upgraded");
-        log->snapshots_only = true;
-        log->same_history = true;
-    } else if (log->source_id != 0) {
-        log_repeated(&log->read_failure, LOG_LEVEL_WARN, "no node can be reached");
     }
 }
 
@@ -345,10 +328,11 @@ bool run_log_step(struct run_log *log, const struct client_info *cluster)
     log->same_history = false; /* the nodes may have been replaced since the last step */
     int position = choose_source(log, cluster, begun_ms);
     if (position < 0) {
-        explain_no_source(log, cluster);
+        if (log->source_id != 0) {
+            log_repeated(&log->read_failure, LOG_LEVEL_WARN, "no node can be reached");
+        }
         return false;
     }
-    log->snapshots_only = false;
     if (log->writer == NULL && (begun_ms < log->reopen_ms || !open_writer(log))) {
         return false;
     }

@@ -32,7 +32,6 @@ struct run_log {
     uint64_t first_index; /* of the first record after the last gap; 0: no gap is known */
     uint64_t complete_ms; /* monotonic: all that was committed by then is saved; 0: not known */
     bool same_history;    /* the folder belongs to this cluster's log, as far as can be known */
-    bool snapshots_only;  /* no node serves its log */
 
     /* Private. */
     struct segment_writer *writer; /* NULL: it must be opened */
@@ -42,7 +41,7 @@ struct run_log {
     uint64_t synced_ms, reopen_ms; /* monotonic */
     uint64_t source_id;
     struct run_source sources[CLIENT_NODES_MAX];
-    struct log_repeat write_failure, read_failure, outdated, other_history;
+    struct log_repeat write_failure, read_failure, other_history;
 };
 
 /* One request and its records. It blocks for about two seconds at most, apart from the disk. Returns

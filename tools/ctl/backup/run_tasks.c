@@ -64,7 +64,7 @@ enum run_result run_verify(const struct run_jobs *jobs)
         log_error("verification failed: %s; a new snapshot will be saved", error);
         return JOB_FAILED;
     }
-    bool compares = snapshots->count > 1 && !jobs->log->snapshots_only;
+    bool compares = snapshots->count > 1;
     if (compares &&
         replay_compare(folder, &snapshots->items[snapshots->count - 2], newest, error) < 0) {
         log_warn("%s is intact, but replaying the log from the previous snapshot does not "

@@ -20,6 +20,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "engine/state/status.h"
 #include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
@@ -241,16 +242,11 @@ static enum ctl_exit read_number(struct ctl *ctl, struct ctl_servers *s, const c
 static enum ctl_exit check_pruned_orders(struct ctl *ctl, struct ctl_servers *s,
                                          const struct engine *e)
 {
-    json_int_t there = 0, last_index = 0, missing = 0;
-    enum ctl_exit rv = read_number(
-        ctl, s, "SELECT (to_regclass('holdfast.pruned_orders') IS NOT NULL)::integer AS n", NULL,
-        &there);
-    if (rv == CTL_OK && there != 0) { /* else the schema is of before */
-        /* The sum is no less than what each server has, which the statement below looks at. */
-        rv = read_number(ctl, s,
-                         "SELECT coalesce(max(last_index), 0) AS n FROM holdfast.pruned_orders",
-                         NULL, &last_index);
-    }
+    json_int_t last_index = 0, missing = 0;
+    /* The sum is no less than what each server has, which the statement below looks at. */
+    enum ctl_exit rv =
+        read_number(ctl, s, "SELECT coalesce(max(last_index), 0) AS n FROM holdfast.pruned_orders",
+                    NULL, &last_index);
     if (rv != CTL_OK || last_index == 0) {
         return rv;
     }
@@ -342,7 +338,7 @@ static void settle_and_print(struct ctl *ctl, struct ctl_servers *s,
     losses_close(&l);
 }
 
-/* Adds the database's present cluster to a list in a comment, which every version of the schema can carry. Its nodes then go on
+/* Adds the database's present cluster to a list in a comment. Its nodes then go on
  * hold if they ever start again. They read the list only once the database is another cluster's, so it can be written first. */
 static void mark_replaced(const struct ctl_servers *s)
 {
@@ -401,6 +397,9 @@ enum ctl_exit adopt_before_start(struct ctl *ctl, struct ctl_servers *s, const c
     }
     enum ctl_exit rv = check_pruned_orders(ctl, s, engine);
     rv = rv == CTL_OK ? fit_history(ctl, s, &header, engine) : rv;
+    if (rv == CTL_OK && !dry) {
+        losses_mark_backup_format(s, cluster_id, engine_format(engine));
+    }
     engine_destroy(engine);
     rv = rv == CTL_OK ? roll_back(ctl, s, &header, &contents, cluster_id, dry, &records) : rv;
     json_decref(records);
@@ -473,6 +472,9 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
     rv = rv == CTL_OK ? check_pruned_orders(ctl, &s, engine) : rv;
     bool is_behind = false;
     rv = rv == CTL_OK && !dry ? check_behind(ctl, &s, engine, &is_behind) : rv;
+    if (rv == CTL_OK && !dry) {
+        losses_mark_backup_format(&s, ctl_text(ctl, "cluster-id"), engine_format(engine));
+    }
     if (engine != NULL) {
         engine_destroy(engine);
     }

@@ -7,29 +7,11 @@
 
 #include "proto/command/batch.h"
 #include "proto/command/command.h"
-#include "proto/format_rules.h"
 #include "proto/record/audit.h"
 
 #define KEY_LETTERS 24
 #define ACTION      "persist.accept-loss"
 #define NO_LOSS     "events 0 to 0" /* the end of the reason if a run has found no loss */
-
-bool loss_can_be_recorded(const struct rewrite_leader *leader)
-{
-    return format_has_rule(leader->format, RULE_ACCEPTED_LOSS_IS_RECORDED);
-}
-
-void loss_warn_if_unprotected(const struct rewrite_leader *leader)
-{
-    if (loss_can_be_recorded(leader)) {
-        return;
-    }
-    ctl_say("warning: data format %u cannot record the loss. The cluster will trust outdated rows, "
-            "so repeating a lost refund or exchange puts its units on sale twice",
-            leader->format);
-    ctl_hint("holdfastctl cluster format raise --to %u, then this command again",
-             rule_format(RULE_ACCEPTED_LOSS_IS_RECORDED));
-}
 
 /* One run can send several commands, so each gets an idempotency key of its own. */
 static enum ctl_exit submit(struct ctl *ctl, struct command command)
@@ -64,9 +46,8 @@ static enum ctl_exit write_entry(struct ctl *ctl, json_int_t first, json_int_t l
 enum ctl_exit loss_record_latest(struct ctl *ctl, const struct rewrite_leader *leader,
                                  json_int_t first, json_int_t last)
 {
-    enum ctl_exit rv = loss_can_be_recorded(leader) ? record_up_to(ctl, leader->index) : CTL_OK;
-    bool has_audit_log = leader->format >= command_kind_format(COMMAND_NOTE);
-    return rv == CTL_OK && has_audit_log ? write_entry(ctl, first, last) : rv;
+    enum ctl_exit rv = record_up_to(ctl, leader->index);
+    return rv == CTL_OK ? write_entry(ctl, first, last) : rv;
 }
 
 /* Raises *id to that of the newest entry of a loss that the leader lists. It has those that PostgreSQL lacks so far. */
@@ -92,8 +73,7 @@ static enum ctl_exit find_in_database(struct ctl *ctl, struct ctl_servers *serve
 {
     const struct postgres_statement statement = {
         .sql = "SELECT coalesce(max(id), 0) AS id FROM holdfast.audit_log"
-               " WHERE action = '" ACTION "' AND reason NOT LIKE '%" NO_LOSS "'",
-        .hint = "holdfastctl migrate up"};
+               " WHERE action = '" ACTION "' AND reason NOT LIKE '%" NO_LOSS "'"};
     json_t *rows = NULL;
     enum ctl_exit rv = postgres_read(ctl, servers->connections[0], &statement, &rows);
     uint64_t newest = (uint64_t)json_integer_value(json_object_get(json_array_get(rows, 0), "id"));
@@ -125,9 +105,6 @@ static enum ctl_exit record_earlier(struct ctl *ctl, uint64_t index)
 enum ctl_exit loss_report_earlier(struct ctl *ctl, struct ctl_servers *servers,
                                   const struct rewrite_leader *leader, bool is_dry)
 {
-    if (!loss_can_be_recorded(leader)) {
-        return CTL_OK;
-    }
     uint64_t index = 0;
     enum ctl_exit rv = find_earlier(ctl, servers, leader, &index);
     if (rv != CTL_OK) {

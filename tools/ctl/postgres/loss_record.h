@@ -8,13 +8,7 @@
 #define LOSS_CONSEQUENCE                                                                           \
     "an archived order from before the loss gives back units only with --accept-outdated"
 
-/* Whether the cluster's data format can record a loss. */
-bool loss_can_be_recorded(const struct rewrite_leader *leader);
-
-/* Warns if the cluster's data format cannot record a loss, and names the raise. */
-void loss_warn_if_unprotected(const struct rewrite_leader *leader);
-
-/* Records that the events `first` to `last` are lost: in the audit log, and in the state if the data format can. Call it before
+/* Records that the events `first` to `last` are lost: in the audit log, and in the state. Call it before
  * the watermarks move, because the leader can then read the database, and no later run can see the loss. */
 enum ctl_exit loss_record_latest(struct ctl *ctl, const struct rewrite_leader *leader,
                                  json_int_t first, json_int_t last);

@@ -216,13 +216,11 @@ static enum ctl_exit go_on(struct ctl *ctl, struct ctl_servers *s, struct loss *
     return rv;
 }
 
-/* The leader marks a database into which it writes lost events again. Here it cannot, because it refuses the database.
- * A schema without the column is skipped. */
+/* The leader marks a database into which it writes lost events again. Here it cannot, because it refuses the database. */
 static enum ctl_exit mark_sinks_suspect(const struct ctl_servers *s)
 {
-    static const char sql[] =
-        "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
-        " EXCEPTION WHEN undefined_column OR insufficient_privilege THEN NULL; END $$";
+    static const char sql[] = "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
+                              " EXCEPTION WHEN insufficient_privilege THEN NULL; END $$";
     for (size_t i = 0; i < s->known.count; i++) {
         PGresult *r = PQexec(s->connections[i], sql);
         bool done = PQresultStatus(r) == PGRES_COMMAND_OK;
@@ -284,7 +282,6 @@ static enum ctl_exit explain_loss(struct ctl *ctl, struct ctl_servers *s,
     rv = name_backup(ctl);
     rv = rv == CTL_OK ? pass_over(ctl, s, l, true, loss) : rv;
     if (rv == CTL_OK) {
-        loss_warn_if_unprotected(l);
         warn_of_withheld_units(l);
     }
     return rv;
@@ -325,7 +322,7 @@ static enum ctl_exit accept_loss(struct ctl *ctl, struct ctl_servers *s)
     if (rv == CTL_OK) {
         print(ctl, &loss, &written, !dry);
     }
-    if (rv == CTL_OK && !dry && loss.last > 0 && loss_can_be_recorded(&l)) {
+    if (rv == CTL_OK && !dry && loss.last > 0) {
         ctl_say("the loss is recorded: " LOSS_CONSEQUENCE);
     }
     return rv;

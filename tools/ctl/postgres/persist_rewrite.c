@@ -12,17 +12,13 @@
 #include "proto/record/order_id.h"
 #include "proto/record/records.h"
 #include "proto/record/shard.h"
-#include "proto/recovery/withheld.h"
-
-#define SHIPPED_MIGRATION 37 /* adds order_lines.shipped */
 
 static enum ctl_exit read_status(struct ctl *ctl, struct rewrite_leader *l)
 {
     Holdfast__Response *response;
     enum ctl_exit rv = ctl_ask(ctl, ASK(NODE_STATUS, NULL, CLIENT_TARGET_LEADER), &response);
     if (rv == CTL_OK) {
-        l->format = response->node_status->format;
-        l->has_withheld_in_ledger = withheld_source_of(response->node_status) == WITHHELD_IN_LEDGER;
+        l->has_withheld_in_ledger = !response->node_status->knows_withheld;
         ctl_free(response);
     }
     return rv;
@@ -41,14 +37,11 @@ enum ctl_exit rewrite_ask_leader(struct ctl *ctl, struct rewrite_leader *l)
         ctl_say("the leader has no PostgreSQL configured: nothing was changed");
         ctl_hint("holdfastctl persist status");
         rv = CTL_REFUSED;
-    } else if (s->schema_warning[0] != '\0') { /* the rows would lack their newest columns */
-        ctl_say("%s, and then this command again", s->schema_warning);
-        rv = CTL_REFUSED;
     } else {
         l->connected = s->connected;
         l->index = response->index;
         l->events_first = s->events_first;
-        l->events_oldest = s->events_oldest != 0 ? s->events_oldest : s->events_first;
+        l->events_oldest = s->events_oldest;
         l->events_next = s->events_next;
         l->servers = s->n_servers;
         str_copy(l->error, sizeof l->error, str_from(s->error));
@@ -126,9 +119,6 @@ static json_t *payment_record(const void *item, uint32_t shards)
 {
     (void)shards;
     const Holdfast__Payment *p = item;
-    if (p->reported == 0) {
-        return NULL; /* an older node does not say which event told of it */
-    }
     json_t *x = ctl_fields(p, "sequence=reported, shard, order_id=order, amount, refunded_amount, "
                               "currency, received_at=received_ms, paid_at=paid_ms, payment_id=id, "
                               "reason, unreadable");
@@ -145,12 +135,11 @@ static json_t *payment_record(const void *item, uint32_t shards)
  * partition, however many there are. */
 struct kind {
     Holdfast__Request__BodyCase what;
-    json_t *(*record)(const void *item, uint32_t shards); /* NULL: left out */
+    json_t *(*record)(const void *item, uint32_t shards);
     const char *find;
 };
 
-/* A later event gives a row the newest version, but not the units that a lost event had refunded or shipped. An older schema has no
- * column `shipped`. */
+/* A later event gives a row the newest version, but not the units that a lost event had refunded or shipped. */
 static const struct kind orders = {
     HOLDFAST__REQUEST__BODY_LIST_ORDERS, order_record,
     "SELECT e.n FROM jsonb_array_elements($1::jsonb) WITH ORDINALITY e (x, n)"
@@ -162,7 +151,7 @@ static const struct kind orders = {
     "  SELECT FROM holdfast.order_lines l"
     "  WHERE l.order_id = (e.x ->> 'id')::bigint AND l.shard = w.shard"
     "  AND NOT e.x -> 'lines' -> (l.line - 1) @> jsonb_build_object('refunded', l.refunded,"
-    "   'shipped', coalesce(to_jsonb(l) -> 'shipped', '0')) OFFSET 0)"};
+    "   'shipped', l.shipped) OFFSET 0)"};
 static const struct kind eligibilities = {
     HOLDFAST__REQUEST__BODY_LIST_ELIGIBILITIES, eligibility_record,
     "SELECT e.n FROM jsonb_array_elements($1::jsonb) WITH ORDINALITY e (x, n)"
@@ -185,8 +174,7 @@ static enum ctl_exit compare(struct ctl *ctl, struct ctl_servers *s, const struc
 {
     char *text = json_dumps(page, JSON_COMPACT);
     CHECK(text != NULL);
-    const struct postgres_statement statement = {
-        .sql = k->find, VALUES(text), .hint = "holdfastctl migrate up"};
+    const struct postgres_statement statement = {.sql = k->find, VALUES(text)};
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; i < s->known.count && rv == CTL_OK; i++) {
         json_t *rows, *row;
@@ -213,10 +201,7 @@ static enum ctl_exit find_kind(struct ctl *ctl, struct ctl_servers *s, uint32_t 
     while (rv == CTL_OK && ctl_next_page(ctl, &pages)) {
         json_t *page = json_array();
         for (size_t i = 0; i < pages.count; i++) {
-            json_t *record = k->record(pages.items[i], shards);
-            if (record != NULL) {
-                json_array_append_new(page, record);
-            }
+            json_array_append_new(page, k->record(pages.items[i], shards));
         }
         rv = compare(ctl, s, k, page, *missing);
         json_decref(page);
@@ -272,9 +257,10 @@ static const char put_eligibilities[] =
     " ON CONFLICT (user_id, sale_id, shard) DO UPDATE SET granted = excluded.granted"
     "  WHERE g.sequence < $2::bigint RETURNING 1 AS n";
 
-/* With the optional columns that the database has. `unpaid` counts orders whose payment has no row. */
-static void write_put_orders(struct text *sql, uint32_t fields)
+/* `unpaid` counts orders whose payment has no row. */
+static void write_put_orders(struct text *sql)
 {
+    const uint32_t fields = UINT32_MAX >> (32 - ORDER_FIELD_COUNT);
     static const char columns[] =
         "id, shard, status, version, amount, refunded_amount, created_at, pay_by, changed_at,"
         " created_index, changed_index, currency, sale_id, user_id";
@@ -299,23 +285,17 @@ static void write_put_orders(struct text *sql, uint32_t fields)
 }
 
 /* Of the orders that were just written: their rows are as new as these lines. */
-static void write_put_lines(struct text *sql, bool has_shipped)
-{
-    text_appendf(
-        sql,
-        "INSERT INTO holdfast.order_lines AS l (order_id, shard, line, quantity, unit_price, sku,"
-        "  refunded%s)"
-        " SELECT x.id, x.shard, e.n, (e.v ->> 'quantity')::integer, (e.v ->> 'unit_price')::bigint,"
-        "  e.v ->> 'sku', (e.v ->> 'refunded')::integer%s"
-        " FROM jsonb_to_recordset($1::jsonb) x (id bigint, shard integer, version bigint, lines "
-        "jsonb)"
-        " JOIN holdfast.orders o ON o.id = x.id AND o.shard = x.shard AND o.version = x.version"
-        " CROSS JOIN jsonb_array_elements(x.lines) WITH ORDINALITY e (v, n)"
-        " ON CONFLICT (order_id, line, shard) DO UPDATE SET refunded = excluded.refunded%s"
-        " RETURNING 1 AS n",
-        has_shipped ? ", shipped" : "", has_shipped ? ", (e.v ->> 'shipped')::integer" : "",
-        has_shipped ? ", shipped = excluded.shipped" : "");
-}
+static const char put_lines[] =
+    "INSERT INTO holdfast.order_lines AS l (order_id, shard, line, quantity, unit_price, sku,"
+    "  refunded, shipped)"
+    " SELECT x.id, x.shard, e.n, (e.v ->> 'quantity')::integer, (e.v ->> 'unit_price')::bigint,"
+    "  e.v ->> 'sku', (e.v ->> 'refunded')::integer, (e.v ->> 'shipped')::integer"
+    " FROM jsonb_to_recordset($1::jsonb) x (id bigint, shard integer, version bigint, lines "
+    "jsonb)"
+    " JOIN holdfast.orders o ON o.id = x.id AND o.shard = x.shard AND o.version = x.version"
+    " CROSS JOIN jsonb_array_elements(x.lines) WITH ORDINALITY e (v, n)"
+    " ON CONFLICT (order_id, line, shard) DO UPDATE SET refunded = excluded.refunded,"
+    "  shipped = excluded.shipped RETURNING 1 AS n";
 
 /* Runs a statement with a part of `missing`, in the caller's transaction. *rows: how many were written. */
 static enum ctl_exit put(struct ctl *ctl, PGconn *c, const char *sql, const char *const values[2],
@@ -323,7 +303,7 @@ static enum ctl_exit put(struct ctl *ctl, PGconn *c, const char *sql, const char
 {
     bool timed = strstr(sql, "$2") != NULL;
     const struct postgres_statement statement = {
-        .sql = sql, .values = values, .count = timed ? 2 : 1, .hint = "holdfastctl migrate up"};
+        .sql = sql, .values = values, .count = timed ? 2 : 1};
     json_t *records, *record;
     size_t i;
     enum ctl_exit rv = postgres_run(ctl, c, &statement, &records);
@@ -340,21 +320,12 @@ static enum ctl_exit put(struct ctl *ctl, PGconn *c, const char *sql, const char
 static enum ctl_exit put_orders(struct ctl *ctl, PGconn *c, const char *const values[2],
                                 json_int_t *rows, json_int_t *unpaid)
 {
-    char migration[16];
     json_int_t lines = 0;
     struct text sql = TEXT_INIT;
-    postgres_value(c, "SELECT max(version) FROM holdfast.schema_migrations", NULL, migration,
-                   sizeof migration);
-    uint32_t version = (uint32_t)strtoul(migration, NULL, 10);
-    /* Without the column for notes, the statement fails and asks for `migrate up`. */
-    uint32_t oldest = order_field_rules[ORDER_FIELD_NOTE].migration;
-    write_put_orders(&sql, order_fields_up_to(version > oldest ? version : oldest));
+    write_put_orders(&sql);
     enum ctl_exit rv = put(ctl, c, text_cstring(&sql), values, rows, unpaid);
-    text_clear(&sql);
-    write_put_lines(&sql, version >= SHIPPED_MIGRATION);
-    rv = rv == CTL_OK ? put(ctl, c, text_cstring(&sql), values, &lines, unpaid) : rv;
     text_close(&sql);
-    return rv;
+    return rv == CTL_OK ? put(ctl, c, put_lines, values, &lines, unpaid) : rv;
 }
 
 /* Some records, on one server. sql: NULL for orders. */

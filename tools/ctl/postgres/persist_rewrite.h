@@ -12,8 +12,7 @@
 /* What the leader says of its events and of PostgreSQL. */
 struct rewrite_leader {
     bool connected;
-    uint32_t format;
-    /* Only the stock history knows which units a restore has withheld. */
+    /* The leader has not yet imported the withheld units from the stock history. */
     bool has_withheld_in_ledger;
     uint64_t index;         /* of the last log entry that it had applied */
     uint64_t events_oldest; /* from here on it can write again */

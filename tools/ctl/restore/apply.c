@@ -7,7 +7,7 @@
 #include "base/advice.h"
 #include "base/check.h"
 #include "proto/credential.h"
-#include "proto/format_rules.h"
+#include "server/start/restore.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/resume.h"
 
@@ -17,7 +17,7 @@ struct apply {
     struct ctl *ctl;
     char cluster[CTL_CLUSTER_SIZE];
     bool is_on_hold;
-    uint32_t format;
+    bool was_raised; /* since the restore, so the list can be that of an earlier release */
     json_t *rows;
     json_t *unpaid; /* from apply_find_unpaid; empty without --release-unpaid */
     struct apply_withheld *withheld;
@@ -102,21 +102,13 @@ static enum ctl_exit check_shipped(const struct apply *a)
     return CTL_OK;
 }
 
-static enum ctl_exit check_format(const struct apply *a)
+static enum ctl_exit check_withheld_known(const struct apply *a)
 {
     if (!ctl_given(a->ctl, "shipped") || a->withheld->is_known) {
         return CTL_OK;
     }
-    uint32_t needed = rule_format(RULE_SHELF_IS_KNOWN);
-    if (a->format < needed) {
-        ctl_say("--shipped needs data format %u, and the cluster has format %u: nothing was done",
-                needed, a->format);
-        ctl_hint("holdfastctl cluster format raise --to %u", needed);
-    } else {
-        ctl_say(
-            "the cluster has not read its withheld units from PostgreSQL yet: nothing was done");
-        ctl_hint("holdfastctl persist status, then the same command again");
-    }
+    ctl_say("the cluster has not read its withheld units from PostgreSQL yet: nothing was done");
+    ctl_hint("holdfastctl persist status, then the same command again");
     return CTL_REFUSED;
 }
 
@@ -259,7 +251,7 @@ static json_t *find_blocker(const struct apply *a, const struct apply_job *job,
     }
     if (is_next && strcmp(losses_text(job->row, "kind"), "exchange") == 0 &&
         !apply_has_begun(&a->journal, job->name)) {
-        return apply_check_exchange(a->ctl, &a->journal, a->format, job->row);
+        return apply_check_exchange(a->ctl, &a->journal, job->row);
     }
     return NULL;
 }
@@ -430,8 +422,17 @@ static enum ctl_exit summarize(const struct apply *a)
 
 /* ---- running ---- */
 
-/* A saved list is a dry run, so its replayed payments and held-back units may still be outstanding. The steps rely on them.
- * Settling can also reveal a shortfall, which changes the steps of sales. */
+/* Whether the row may run only if the cluster still lists it with the same steps. A list from before a raise repeats refunds and
+ * exchanges under other keys, and has the shipments that settling now repeats by itself. */
+static bool can_be_outdated(const struct apply *a, const json_t *row)
+{
+    const char *kind = losses_text(row, "kind");
+    bool moves_units = strcmp(kind, "refund") == 0 || strcmp(kind, "exchange") == 0 ||
+                       strcmp(kind, "shipment") == 0;
+    return strcmp(kind, "sale") == 0 || (a->was_raised && moves_units);
+}
+
+/* A saved list is a dry run, so its replayed payments and held-back units may still be outstanding. The steps rely on them. */
 static enum ctl_exit settle_first(const struct apply *a)
 {
     const char *url;
@@ -443,10 +444,10 @@ static enum ctl_exit settle_first(const struct apply *a)
     }
     for (size_t i = 0; rv == CTL_OK && i < a->count; i++) {
         const json_t *row = a->jobs[i].row;
-        if (has_result(&a->jobs[i], "pending") && strcmp(losses_text(row, "kind"), "sale") == 0 &&
+        if (has_result(&a->jobs[i], "pending") && can_be_outdated(a, row) &&
             json_object_get(a->journal.values, losses_text(row, "key")) == NULL &&
             json_object_get(keys, losses_text(row, "key")) == NULL) {
-            ctl_say("the row of sale %s is out of date: no row was applied",
+            ctl_say("the row of %s %s is out of date: no row was applied", losses_text(row, "kind"),
                     losses_text(row, "id"));
             ctl_hint("save the list again with holdfastctl cluster resume --dry-run -o json");
             rv = CTL_REFUSED;
@@ -488,7 +489,8 @@ static enum ctl_exit read_cluster(struct apply *a)
         return rv;
     }
     a->is_on_hold = response->node_status->on_hold_since_ms != 0;
-    a->format = response->node_status->format;
+    a->was_raised = response->node_status->format_raised_index + RESTORE_INDEX_GAP / 2 >
+                    response->node_status->last_index;
     a->withheld->is_known = response->node_status->knows_withheld;
     a->withheld->is_settled = !a->is_on_hold;
     bool has_two_histories = response->node_status->two_histories;
@@ -519,6 +521,8 @@ static enum ctl_exit run_jobs(struct apply *a)
     if (rv == CTL_OK && a->is_on_hold && !is_incomplete(a)) {
         rv = settle_first(a);
     }
+    /* Settling waits until the withheld units are known. */
+    rv = rv == CTL_OK && !a->withheld->is_known ? read_cluster(a) : rv;
     a->withheld->is_settled = true;
     json_object_clear(a->withheld->ledgers);
     enum apply_outcome outcome = APPLY_DONE;
@@ -567,7 +571,7 @@ enum ctl_exit cluster_apply_losses(struct ctl *ctl)
     rv = rv == CTL_OK ? check_named(&a, "deferred", "key", "deferred_steps") : rv;
     rv = rv == CTL_OK ? check_shipped(&a) : rv;
     rv = rv == CTL_OK ? read_cluster(&a) : rv;
-    rv = rv == CTL_OK ? check_format(&a) : rv;
+    rv = rv == CTL_OK ? check_withheld_known(&a) : rv;
     if (rv == CTL_OK && ctl_given(ctl, "release-unpaid")) {
         rv = apply_find_unpaid(ctl, a.rows, a.unpaid);
     }

@@ -78,7 +78,7 @@ enum ctl_exit apply_find_unpaid(struct ctl *ctl, const json_t *rows, json_t *unp
 
 struct apply_withheld {
     struct ctl *ctl;
-    bool is_known;   /* the SKUs have the figure `withheld` */
+    bool is_known;   /* the SKUs' figure `withheld` is valid */
     bool is_settled; /* that figure includes the losses in the list */
     bool is_ledger_unreadable;
     json_t *ledgers; /* SKU: what its ledger says, once that was read */
@@ -97,7 +97,6 @@ enum apply_outcome apply_record_shipment(struct apply_withheld *w, struct apply_
 /* ---- apply_exchange.c ---- */
 
 /* Returns a new string that says why the row's exchange would record a wrong refund if it ran now, or NULL. */
-json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, uint32_t format,
-                             const json_t *row);
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *row);
 
 #endif

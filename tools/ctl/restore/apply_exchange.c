@@ -9,7 +9,6 @@
  * An exchange that the cluster will refuse, or has already made, passes the check. Its step reports the outcome. */
 #include <inttypes.h>
 
-#include "proto/format_rules.h"
 #include "proto/record/extras.h"
 #include "proto/record/records.h"
 #include "tools/ctl/restore/apply.h"
@@ -21,7 +20,6 @@ struct exchange_check {
     const json_t *order;        /* the lost new order */
     const Holdfast__Order *old; /* the order that holds the units now */
     const Holdfast__Sale *sale;
-    uint32_t format;
 };
 
 static int64_t clamp(int64_t value, int64_t most)
@@ -46,9 +44,6 @@ static int64_t find_price(const Holdfast__Sale *sale, const char *sku)
 /* An order line that does not grow keeps its price. */
 static int64_t count_staying(const struct exchange_check *c, const char *sku)
 {
-    if (!format_has_rule(c->format, RULE_STAYING_UNITS_KEEP_PRICE)) {
-        return 0;
-    }
     int64_t wanted = losses_number(losses_find_line(c->order, sku), "quantity");
     return wanted <= losses_number(losses_find_line(c->details, sku), "quantity") ? wanted : 0;
 }
@@ -188,11 +183,9 @@ static json_t *check_refund(const struct exchange_check *c, const json_t *row, i
     return ask_for_price(c, taken, was_even ? given.price : given.price - wanted);
 }
 
-json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, uint32_t format,
-                             const json_t *row)
+json_t *apply_check_exchange(struct ctl *ctl, const struct apply_journal *j, const json_t *row)
 {
-    struct exchange_check c = {.format = format,
-                               .details = json_object_get(row, "details"),
+    struct exchange_check c = {.details = json_object_get(row, "details"),
                                .order = json_object_get(row, "order")};
     const char *listed_id = losses_text(c.details, "replaces");
     const char *new_id = losses_text(j->values, listed_id);

@@ -21,9 +21,6 @@
 #include "tools/ctl/import/known_skus.h"
 #include "tools/ctl/postgres/servers.h"
 
-#define LOSSES_AUDIT_LOG_FORMAT 4 /* the first data format with an audit log */
-#define LOSSES_TOTALS_FORMAT    5 /* the first data format with extras, exchanges and parts */
-
 /* The position of the backup. */
 struct backup_point {
     int64_t time_ms;
@@ -38,21 +35,29 @@ struct losses_sequences {
     size_t count, capacity;
 };
 
+/* What remains of the backup's data format: losses_origin.c. */
+struct losses_origin {
+    uint32_t format; /* of the backup, at least; the lost history can have raised it */
+    /* A SKU with a lower stock version still has the figures of the backup. */
+    uint64_t unchanged_below;
+    /* An earlier release began to settle the losses in that format, and did not book refunds in advance (losses_booked.c). */
+    bool is_half_settled;
+};
+
 struct losses {
     struct ctl *ctl;
     struct backup_point backup;
-    uint32_t format; /* of the restored cluster */
-    bool dry;        /* only list */
+    struct losses_origin origin;
+    bool dry; /* only list */
 
     /* What losses_read found. The objects keep the order of the events. */
     json_t *orders;        /* order id: the order's events, each a payload with its "type" */
     json_t *returnable;    /* payment id: the last event of a payment that paid no order */
     json_t *stock_changes; /* array of payloads */
-    json_t *sale_changes;  /* sale id: array of payloads; empty if it only offers a short SKU */
+    json_t *sale_changes;  /* sale id: array of payloads */
     json_t *eligibilities; /* aggregate id: the last payload */
     json_t *entries;       /* array of audit entries */
     json_t *payments; /* order id: its payment's id, if that or a refund by the platform is lost */
-    json_t *allowances; /* sale id: SKU: the offer's oversell allowance in the backup */
     int64_t last_index; /* of the last lost event; it names these losses in idempotency keys */
     bool any;           /* something was lost that the passing of time does not bring back */
     struct losses_sequences sequences;
@@ -76,7 +81,7 @@ struct losses {
     json_t *stray_changes; /* array of the payloads that are only listed */
     bool has_stray_import; /* these include an imported shipment */
 
-    struct known_skus skus; /* of the restored cluster, for their parts; empty before format 5 */
+    struct known_skus skus; /* of the restored cluster, for their parts */
     /* SKUs that may have had parts and that the cluster lacks: the audit entry that its row's command repeats, or true. */
     json_t *lost_parts;
     bool needs_parts; /* lost orders name such a SKU, so nothing can be settled yet */
@@ -84,7 +89,7 @@ struct losses {
     json_t
         *restocking; /* order id: true, while the events of a restock after its refund are read */
 
-    /* These name no SKU with parts, except short_skus. */
+    /* These name no SKU with parts. */
     json_t *units;     /* SKU: by how much the losses changed its available units */
     json_t *returned;  /* SKU: the units that listed commands take out of restored orders */
     json_t *held_back; /* SKU: the withheld units of lost orders */
@@ -92,7 +97,6 @@ struct losses {
     /* SKU: "ORDER shipped" or "ORDER released": the units of an earlier restore's lost order. */
     json_t *ends;
     json_t *counted_first; /* SKU: true, if a listed won dispute must find it counted */
-    json_t *short_skus;    /* SKU: the units that could not be taken off sale */
     json_t *rows;          /* the list */
     json_t *expected;      /* array of rows, each with an audit entry that its command makes */
 };
@@ -114,8 +118,6 @@ enum ctl_exit losses_settle_orders(struct losses *l);
 enum ctl_exit losses_settle_entries(struct losses *l);
 /* Lists the exchanges of orders that the backup has, and the refunds of exchanged orders. */
 enum ctl_exit losses_list_exchanges(struct losses *l);
-/* If the backup is from before data format 9, lists the shipments of restored orders. These rows follow all refunds and exchanges. */
-void losses_list_later_shipments(struct losses *l);
 /* Takes the units of lost orders and of lost stock changes off sale. */
 enum ctl_exit losses_settle_stock(struct losses *l);
 /* Tells the cluster again which SKUs were counted. is_final: the listed commands have run, and the hold is about to end. */
@@ -135,6 +137,11 @@ void losses_hint_apply(const struct losses *l);
 /* Prints the list. A table is followed by the commands. */
 void losses_print(const struct losses *l);
 
+/* ---- for persist adopt ---- */
+
+/* Stores the data format of the backup from which this cluster was restored. */
+void losses_mark_backup_format(const struct ctl_servers *s, const char *cluster, uint64_t format);
+
 /* ---- for backup restore ---- */
 
 /* Notes, before they are rolled forward, that the database lacks the audit entries with ids above `after` up to `last`.
@@ -145,6 +152,14 @@ enum ctl_exit losses_settle_webhooks(const struct ctl_servers *s);
 
 /* ---- for these files ---- */
 
+/* Fills l->origin. After the raise of an older backup, it first waits until the leader knows its withheld units. */
+enum ctl_exit losses_read_origin(struct losses *l, const struct ctl_servers *s);
+/* Whether the old cluster wrote this lost audit entry in this data format or a later one. */
+bool losses_was_written_in(const struct losses *l, const json_t *entry, uint32_t format);
+/* Whether the audit entry is a lost raise that the restored cluster has repeated by itself. */
+bool losses_is_repeated_raise(const json_t *entry);
+/* Says why the losses cannot be read. why: NULL for the connection's last error. */
+enum ctl_exit losses_fail_read(PGconn *c, const char *why);
 /* Files a lost event, which is a payload with its "type". id: of its order, sale or eligibility. */
 void losses_take_event(struct losses *l, const char *id, json_t *event);
 /* Adds an event stock.changed to l->written_off or l->written_back, if a refund of this order has caused it. */
@@ -231,9 +246,9 @@ enum ctl_exit losses_find_sku(struct ctl *ctl, const char *id, Holdfast__Respons
 enum ctl_exit losses_find_sale(struct losses *l, const char *id, Holdfast__Response **response);
 enum ctl_exit losses_find_order(struct losses *l, const char *id, Holdfast__Response **response);
 
-/* Whether the units that a refund or an exchange gave back count as a lost delivery. Those of a rehearsal do not since format
- * 6: the listed commands write them off, and clearing the rehearsal restocks them. */
-bool losses_is_lost_delivery(const struct losses *l, const json_t *event);
+/* Whether the units that a refund or an exchange gave back count as a lost delivery. Those of a rehearsal do not: the listed
+ * commands write them off, and clearing the rehearsal restocks them. */
+bool losses_is_lost_delivery(const json_t *event);
 /* Adds the row of a refund. order: whose money it is. After an exchange, the money and the units are in the events of two
  * orders; otherwise both are one event. in_cluster: the cluster has the order as it was before the refund. */
 void losses_list_refund(struct losses *l, const char *order, const json_t *money,
@@ -244,9 +259,6 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
 void losses_list_webhook(struct losses *l, const json_t *entry);
 /* Repeats the revocation or lists the grant that is the last event of an eligibility. */
 enum ctl_exit losses_settle_eligibility(struct losses *l, const char *id, const json_t *event);
-/* Returns a new object with the units of each SKU that must be missing before the listed commands run. Needs l->returned. Only
- * for data formats before 9. */
-json_t *losses_count_missing(const struct losses *l);
 /* Returns a new object with the old cluster's last figures of each SKU that has losses, as far as they are known: "missing", and
  * "free", which is negative by the missing and oversold units. */
 json_t *losses_follow_figures(const struct losses *l);
@@ -274,8 +286,6 @@ void losses_write_off_uncertain(struct losses *l);
 /* Adds those of all restored orders to l->units. */
 void losses_book_cancelled(struct losses *l);
 
-/* Corrects the rows of the newest lost orders whose units could not be taken off sale. */
-void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid);
 /* Adds and returns the row that closes the event's order to its buyer's exchanges, or opens it, as the event has it.
@@ -303,13 +313,7 @@ void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t
 const json_t *losses_find_line(const json_t *event, const char *sku);
 /* Gives the row the command that repeats an audit entry sku.put with parts. Otherwise returns false, and the row says why. */
 bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *entry);
-/* Adds each SKU with a part that is in l->short_skus to these, with the number of its units that cover the shortage. */
-void losses_add_short_parts(struct losses *l);
 
-/* Whether the old cluster had reached this data format. The backup can be older than the raise. */
-bool losses_had_format(const struct losses *l, uint32_t format);
-/* Whether the restored cluster's data format has shipments and units on hand. */
-bool losses_knows_shelf(const struct losses *l);
 /* Lowers the SKU's withheld units by a count that changes nothing. CTL_OK also for a refusal. */
 enum ctl_exit losses_end_withholding(struct ctl *ctl, const char *key, const char *id,
                                      const struct held_back_end *end, struct reply *reply);
@@ -327,11 +331,11 @@ void losses_take_import(struct losses *l, json_t *event);
 enum ctl_exit losses_replay_shipments(struct losses *l, const json_t *events);
 /* Adds the row of one of the other shipments, for which losses_is_listed_shipment is true. */
 void losses_list_shipment(struct losses *l, const json_t *event);
-bool losses_is_listed_shipment(const struct losses *l, const json_t *event);
+bool losses_is_listed_shipment(const json_t *event);
 /* Returns a new array of {sku, quantity}: the shipped units that a lost order holds after these events. */
 json_t *losses_shipped_lines(const json_t *events);
 /* Whether a refund or exchange must be repeated with --shipped. placed: the event order.exchange_placed, or NULL. */
-bool losses_took_shipped_first(const struct losses *l, const json_t *given, const json_t *placed);
+bool losses_took_shipped_first(const json_t *given, const json_t *placed);
 
 /* Returns the events of an array by their sequence numbers, followed by NULL. The caller frees the result. */
 const json_t **losses_sort_events(const json_t *events);

@@ -9,6 +9,7 @@
 
 #include "net/link/link.h"
 #include "proto/command/reply.h"
+#include "proto/format_rules.h"
 #include "proto/json/api_keys.h"
 #include "proto/record/person.h"
 #include "tools/ctl/core/host_config.h"
@@ -156,8 +157,6 @@ static void list_api_key(struct losses *l, const json_t *entry)
 
 /* ---- the denylist ---- */
 
-#define DENIAL_END_FORMAT 6 /* the first in which an audit entry's amount is the end of a denial */
-
 static enum ctl_exit deny(struct losses *l, const char *user, const json_t *entry)
 {
     struct str reason = str_utf8_prefix(str_from(losses_text(entry, "reason")), REASON_SIZE_MAX);
@@ -167,12 +166,13 @@ static enum ctl_exit deny(struct losses *l, const char *user, const json_t *entr
                                  .until_ms = losses_number(entry, "amount")}};
     bool done;
     enum ctl_exit rv = submit(l, entry, &c, &done);
+    bool knows_end = losses_was_written_in(l, entry, rule_format(RULE_AUDIT_KEEPS_AMOUNTS));
     const char *outcome = "the denial is permanent";
     if (!done) {
         outcome = "the cluster has refused to repeat it";
     } else if (c.deny.until_ms != 0) {
         outcome = "the denial keeps its end";
-    } else if (l->format < DENIAL_END_FORMAT) {
+    } else if (!knows_end) {
         outcome = "the denial is now permanent: if it was temporary, run denylist add --until";
     }
     json_t *row = losses_add(l, "staff_change", user, done ? LOSS_REPLAYED : LOSS_MANUAL,
@@ -182,7 +182,7 @@ static enum ctl_exit deny(struct losses *l, const char *user, const json_t *entr
     if (!done) {
         losses_set_obstacle(row, "refused");
         losses_add_task(row, "repeat_by_hand");
-    } else if (c.deny.until_ms == 0 && l->format < DENIAL_END_FORMAT) {
+    } else if (c.deny.until_ms == 0 && !knows_end) {
         losses_add_task(row, "check_denial_end");
     }
     return rv;

@@ -1,4 +1,4 @@
-/* The refunds and exchanges whose effect on the stock is booked in advance. Since data format 9. See losses.h.
+/* The refunds and exchanges whose effect on the stock is booked in advance. See losses.h.
  *
  * A refund without restocking writes its units off, except those that cancel missing ones. So its effect depends on the order of the
  * SKU's changes, which a restore does not repeat. Its listed command therefore has a key that makes it write off all of its units
@@ -14,10 +14,11 @@
 #include "proto/recovery/restore_key.h"
 #include "tools/ctl/restore/losses.h"
 
-/* Clearing a rehearsal restocks what its refunds have written off, so these may cancel missing units as usual. */
+/* Clearing a rehearsal restocks what its refunds have written off, so these may cancel missing units as usual. Half-settled losses
+ * keep the keys that the earlier release has listed, because a refund under a second key would be made twice. */
 bool losses_is_booked(const struct losses *l, const json_t *event)
 {
-    return losses_knows_shelf(l) && json_object_get(event, "rehearsal") == NULL;
+    return !l->origin.is_half_settled && json_object_get(event, "rehearsal") == NULL;
 }
 
 const char *losses_refund_key(const struct losses *l, const json_t *event, const char *step,

@@ -64,40 +64,6 @@ static void write_offer(struct text *t, const struct sale_loss *s, const char *s
     }
 }
 
-static bool offers_short_sku(const struct losses *l, const struct sale_loss *s)
-{
-    const char *sku;
-    json_t *units;
-    json_object_foreach(l->short_skus, sku, units)
-    {
-        if (json_is_true(json_object_get(s->fields, "catalogue")) ||
-            json_object_get(s->offers, sku) != NULL || find_offer(s->present, sku) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Lost pre-orders have used up a part of the oversell allowance, which the restored SKU cannot record. Returns
- * whether the sale has an allowance to lower. */
-static bool lower_allowance(const struct losses *l, struct sale_loss *s, const char *sku,
-                            int64_t units)
-{
-    const Holdfast__Offer *present = find_offer(s->present, sku);
-    const json_t *changed = json_object_get(json_object_get(s->offers, sku), "oversell_allowance");
-    const json_t *restored = json_object_get(json_object_get(l->allowances, s->id), sku);
-    int64_t allowance = present != NULL ? present->oversell_allowance : 0;
-    if (changed != NULL || restored != NULL) {
-        allowance = json_integer_value(changed != NULL ? changed : restored);
-    }
-    if (allowance == 0) {
-        return false;
-    }
-    json_object_set_new(losses_object(s->offers, sku), "oversell_allowance",
-                        json_integer(allowance > units ? allowance - units : 0));
-    return true;
-}
-
 /* Sets the row's command to the `sale put` that restores the definition, if that changed. */
 static void add_definition(json_t *row, const struct sale_loss *s)
 {
@@ -182,11 +148,6 @@ static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const c
     losses_set_change(row, "sale.put", "{s:b, s:O, s:O, s:n}", "created", s->present == NULL,
                       "fields", s->fields, "offers", s->offers, "control");
     add_definition(row, s);
-    if (json_is_true(json_object_get(s->fields, "catalogue")) &&
-        !format_has_rule(l->format, RULE_CATALOGUE_SALES)) {
-        losses_describe(row, "; raise the data format again before you run the command");
-        losses_add_task(row, "raise_format");
-    }
     if (losses_text(row, "command")[0] != '\0') {
         losses_expect(l, row, json_pack("{s:s, s:s}", "action", "sale.put", "about", s->id));
     }
@@ -196,23 +157,23 @@ static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const c
                            losses_text(s->fields, "closes_at"), shell_word(s->id));
     } else if (json_is_true(json_object_get(s->fields, "closed"))) {
         add_control(l, row, s->id, "close");
-    } else if (json_is_true(paused) || offers_short_sku(l, s)) {
+    } else if (json_is_true(paused)) {
         add_control(l, row, s->id, "pause");
     } else if (json_is_false(paused) && s->present != NULL) {
         add_control(l, row, s->id, "resume");
     }
-    /* A draw has a row of its own, if there is an audit log. */
-    if (losses_text(row, "command")[0] == '\0' && l->format >= LOSSES_AUDIT_LOG_FORMAT) {
+    /* A draw has a row of its own, if the old cluster had an audit log. */
+    if (losses_text(row, "command")[0] == '\0' &&
+        l->origin.format >= command_kind_format(COMMAND_NOTE)) {
         losses_set_action(row, LOSS_NONE);
     }
     return row;
 }
 
-static bool is_backdated(const struct losses *l, const struct sale_loss *s, int64_t now_ms)
+static bool is_backdated(const struct sale_loss *s, int64_t now_ms)
 {
     int64_t closes_ms = 0;
-    return format_has_rule(l->format, RULE_CLOSED_SALE_CAN_TIGHTEN) &&
-           s->present->phase != SALE_CLOSED &&
+    return s->present->phase != SALE_CLOSED &&
            clock_parse_rfc3339(str_from(losses_text(s->fields, "closes_at")), &closes_ms) == 0 &&
            closes_ms <= now_ms;
 }
@@ -229,37 +190,16 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
                           .offers = json_object(),
                           .present = response != NULL ? response->sales->items[0] : NULL};
     struct text description = TEXT_INIT;
-    const char *by = "", *sku;
-    json_t *units;
-    bool is_lowered = false;
+    const char *by = "";
     for (size_t i = 0; i < json_array_size(changes); i++) {
         fold_change(&s, json_array_get(changes, i));
         by = losses_text(json_array_get(changes, i), "by");
     }
-    s.is_backdated = response != NULL && is_backdated(l, &s, response->time_ms);
-    if (json_array_size(changes) > 0) {
-        list_reopening(l, &s, by);
-        describe_changes(&description, &s, by);
-    }
-    json_object_foreach(l->short_skus, sku, units)
-    {
-        is_lowered = lower_allowance(l, &s, sku, json_integer_value(units)) || is_lowered;
-    }
-    if (is_lowered) {
-        text_appendf(
-            &description,
-            "%slost pre-orders have used its oversell allowance, which the command lowers; "
-            "to continue the sale afterwards, run: holdfastctl sale resume -- %s",
-            description.len > 0 ? "; " : "", shell_word(id));
-    }
-    if (description.len > 0) {
-        json_t *row = add_sale_row(l, &s, description.data);
-        losses_add_details(row, "{s:o, s:b}", "by", ctl_text_or_null(by), "lowers_allowance",
-                           is_lowered);
-        if (is_lowered) {
-            losses_add_step(row, "deferred_steps", "sale resume -- %s", shell_word(id));
-        }
-    }
+    s.is_backdated = response != NULL && is_backdated(&s, response->time_ms);
+    list_reopening(l, &s, by);
+    describe_changes(&description, &s, by);
+    json_t *row = add_sale_row(l, &s, description.data);
+    losses_add_details(row, "{s:o, s:b}", "by", ctl_text_or_null(by), "lowers_allowance", false);
     text_close(&description);
     json_decref(s.fields);
     json_decref(s.offers);
@@ -307,7 +247,7 @@ static bool read_floor(const struct losses *l, const json_t *entry, int64_t *flo
     const char *text = losses_text(entry, "reason");
     char *end, canonical[32];
     if (strncmp(text, prefix, strlen(prefix)) != 0 ||
-        !losses_had_format(l, rule_format(RULE_SHELF_IS_KNOWN))) {
+        !losses_was_written_in(l, entry, rule_format(RULE_SHELF_IS_KNOWN))) {
         return false;
     }
     *floor = strtoll(text + strlen(prefix), &end, 10);
@@ -322,7 +262,7 @@ static void add_title_command(const struct losses *l, json_t *row, const json_t 
     static const char prefix[] = "floor kept; ";
     const char *text = losses_text(entry, "reason");
     bool has_prefix = strncmp(text, prefix, strlen(prefix)) == 0 &&
-                      losses_had_format(l, rule_format(RULE_SHELF_IS_KNOWN));
+                      losses_was_written_in(l, entry, rule_format(RULE_SHELF_IS_KNOWN));
     const char *title = has_prefix ? text + strlen(prefix) : text;
     if (has_prefix && strlen(text) > REASON_SIZE_MAX - UTF8_CHARACTER_SIZE_MAX) {
         losses_describe(row, "; the audit entry may have cut off the end of its title");
@@ -355,10 +295,6 @@ static void add_sku_command(const struct losses *l, json_t *row, const json_t *e
     losses_add_command(row, "command", "sku put%s%s --floor=%" PRId64 " -- %s",
                        is_cut ? "" : " --title=", is_cut ? "" : shell_word(title), floor,
                        shell_word(sku));
-    if (!losses_knows_shelf(l)) {
-        losses_describe(row, "; after the hold, raise the data format again and apply this row");
-        losses_add_task(row, "raise_format");
-    }
 }
 
 static void set_entry_change(json_t *row, const json_t *entry)
@@ -383,6 +319,9 @@ static void list_entry(struct losses *l, const json_t *entry)
     const json_t *kit = puts_sku ? json_object_get(l->lost_parts, about) : NULL;
     if (kit == entry || json_is_true(kit)) {
         return; /* it has a row; if that has no command, this one would create it without parts */
+    }
+    if (losses_is_repeated_raise(entry)) {
+        return;
     }
     if (strcmp(action, "sale.clear") == 0 && is_new_rehearsal(l, about)) {
         return;

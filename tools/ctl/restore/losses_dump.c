@@ -1,7 +1,7 @@
 /* The changes that a rebuilt database lacks although the backup knows of them. See losses.h.
  *
  * Webhooks and erasures change PostgreSQL directly, so rolling a dump forward brings back only their audit entries. `backup
- * restore` notes the range of these entries in a comment, which every version of the schema can carry. The next
+ * restore` notes the range of these entries in a comment. The next
  * cluster.resume outdates it. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -103,9 +103,7 @@ enum ctl_exit losses_settle_webhooks(const struct ctl_servers *s)
         return CTL_OK;
     }
     ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
-    /* A schema without the column is skipped. */
-    enum ctl_exit rv = run(c, "DO $$ BEGIN UPDATE holdfast.cluster SET sinks_suspect_since = now();"
-                              " EXCEPTION WHEN undefined_column THEN NULL; END $$");
+    enum ctl_exit rv = run(c, "UPDATE holdfast.cluster SET sinks_suspect_since = now()");
     return rv == CTL_OK ? disable_stopped(s) : rv;
 }
 

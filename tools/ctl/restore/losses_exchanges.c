@@ -45,7 +45,7 @@ static void count_units(struct losses *l, struct exchange *x)
             losses_count(l->units, sku, -units);
         }
     }
-    if (losses_is_lost_delivery(l, x->given)) {
+    if (losses_is_lost_delivery(x->given)) {
         losses_count_lines(l, l->returned, x->given, "refunded_now", 1);
         losses_count_passed_on(l, l->returned, x->given, x->placed, -1);
     }
@@ -235,7 +235,7 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
     if (!x->is_cart || !x->has_refund) {
         text_appendf(&options, " --waive-difference");
     }
-    if (losses_took_shipped_first(l, x->given, x->placed)) {
+    if (losses_took_shipped_first(x->given, x->placed)) {
         text_appendf(&options, " --shipped");
     }
     text_appendf(&options, " --no-restock --idempotency-key %s",
@@ -245,8 +245,7 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
 
     bool is_followed = losses_find_event(l, x->new_id, "order.exchanged") != NULL ||
                        needs_texts(l, x) || needs_closing(l, x) || is_shipped_later(l, x) ||
-                       losses_find_event(l, x->new_id, "order.unshipped") != NULL ||
-                       (!losses_knows_shelf(l) && json_object_get(x->placed, "shipment") != NULL);
+                       losses_find_event(l, x->new_id, "order.unshipped") != NULL;
     if (is_followed) {
         text_appendf(t, "order_%s=$(", x->new_id);
     }
@@ -435,7 +434,7 @@ static void list_chain(struct losses *l, const char *first, const json_t *unsort
             is_whole = list_half_exchange(l, event) && is_whole;
         } else if (losses_is_refund(event)) {
             losses_list_refund(l, first, event, second != NULL ? second : event, true);
-        } else if (losses_is_listed_shipment(l, event)) {
+        } else if (losses_is_listed_shipment(event)) {
             losses_list_shipment(l, event);
         }
         for (; !is_whole && row < json_array_size(l->rows); row++) {

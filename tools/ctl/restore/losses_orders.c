@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "proto/command/reply.h"
-#include "proto/format_rules.h"
 #include "proto/record/order_id.h"
 #include "proto/recovery/held_back.h"
 #include "proto/recovery/restore_key.h"
@@ -125,7 +124,8 @@ static void subtract_departed(struct losses *l, const struct history *h, json_t 
 static void hold_back(struct losses *l, const struct history *h, json_t *row)
 {
     json_t *kept = units_kept(l, h), *value;
-    if (losses_knows_shelf(l) || l->has_shipments) {
+    /* Before shipments, an earlier release has recorded written-off units as withheld. */
+    if (!l->origin.is_half_settled || l->has_shipments) {
         subtract_departed(l, h, kept);
     }
     const char *sku;
@@ -219,40 +219,6 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     }
 }
 
-/* Subtracts the order's units from the shortages. Returns whether it had any of these SKUs. */
-static bool covers_shortage(const struct losses *l, const char *id, json_t *shortages)
-{
-    struct history h = read_history(id, json_object_get(l->orders, id));
-    json_t *kept = units_kept(l, &h), *units;
-    const char *sku;
-    bool any = false;
-    json_object_foreach(kept, sku, units)
-    {
-        if (json_integer_value(units) > 0 && losses_number(shortages, sku) > 0) {
-            losses_count(shortages, sku, -json_integer_value(units));
-            any = true;
-        }
-    }
-    json_decref(kept);
-    return any;
-}
-
-void losses_mark_short_orders(const struct losses *l, json_t *rows)
-{
-    json_t *shortages = json_deep_copy(l->short_skus);
-    for (size_t i = json_array_size(rows); json_object_size(shortages) > 0 && i-- > 0;) {
-        json_t *row = json_array_get(rows, i);
-        if (strcmp(losses_text(row, "action"), "held_back") == 0 &&
-            covers_shortage(l, losses_text(row, "id"), shortages)) {
-            losses_set_action(row, LOSS_MANUAL);
-            losses_describe(row, "; its units are not in stock, so they could not be held back"
-                                 "; release it only together with the write-off in the SKU's row");
-            losses_set_obstacle(row, "not_in_stock");
-        }
-    }
-    json_decref(shortages);
-}
-
 /* ---- what is repeated ---- */
 
 static enum ctl_exit replay_end(struct losses *l, const struct history *h)
@@ -301,29 +267,20 @@ static void read_extras(const json_t *event, struct extras *out)
 static enum ctl_exit replay_payment(struct losses *l, const struct history *h, bool *paid)
 {
     const char *payment = losses_text(h->paid, "payment");
-    struct command c = {
-        .kind = COMMAND_PAYMENT_APPLY,
-        .scope = STR_LITERAL("pay"),
-        .key = str_from(payment[0] != '\0' ? payment : losses_key(l, "pay", h->id)),
-        .payment = {.order = h->number, .amount = losses_number(h->paid, "amount")}};
+    struct command c = {.kind = COMMAND_PAYMENT_REPORT,
+                        .scope = STR_LITERAL("pay"),
+                        .key = str_from(payment[0] != '\0' ? payment : losses_key(l, "pay", h->id)),
+                        .payment = {.order = h->number,
+                                    .amount = losses_number(h->paid, "amount"),
+                                    .event = restore_key_payment_event(),
+                                    .unreadable = STR_LITERAL(""),
+                                    .has_extras = true}};
     struct reply reply;
     (void)str_copy(c.payment.currency, sizeof c.payment.currency,
                    str_from(losses_text(h->paid, "currency")));
     /* An expired order accepts a payment that was sent in time. */
-    if (l->format >= command_kind_format(COMMAND_PAYMENT_REPORT) &&
-        clock_parse_rfc3339(str_from(losses_text(h->paid, "paid_at")), &c.payment.paid_ms) == 0) {
-        c.kind = COMMAND_PAYMENT_REPORT;
-        c.payment.event = c.payment.unreadable = STR_LITERAL("");
-    }
-    if (l->format >= LOSSES_TOTALS_FORMAT) { /* the backup may have other extras than were paid */
-        c.kind = COMMAND_PAYMENT_REPORT;
-        c.payment.event = c.payment.unreadable = STR_LITERAL("");
-        c.payment.has_extras = true;
-        read_extras(h->paid, &c.payment.extras);
-    }
-    if (format_has_rule(l->format, RULE_RESTORE_KEEPS_DECISIONS)) {
-        c.payment.event = restore_key_payment_event();
-    }
+    (void)clock_parse_rfc3339(str_from(losses_text(h->paid, "paid_at")), &c.payment.paid_ms);
+    read_extras(h->paid, &c.payment.extras); /* the backup may have other extras than were paid */
     enum ctl_exit rv = losses_submit(l, &c, &reply);
     rv = rv == CTL_OK && l->dry ? read_order_status(l, h->id, &reply) : rv;
     *paid = reply.result == RESULT_OK && reply.order_status != ORDER_REFUND_DUE;
@@ -370,7 +327,7 @@ static enum ctl_exit settle_order(struct losses *l, const struct history *h)
         const json_t *event = json_array_get(h->events, i);
         if (losses_is_refund(event)) {
             losses_list_refund(l, h->id, event, event, in_cluster);
-        } else if (in_cluster && losses_is_listed_shipment(l, event)) {
+        } else if (in_cluster && losses_is_listed_shipment(event)) {
             losses_list_shipment(l, event);
         }
     }

@@ -1,4 +1,4 @@
-/* Which of the units that orders lack are missing, and which are oversold. Since data format 9. See losses.h.
+/* Which of the units that orders lack are missing, and which are oversold. See losses.h.
  *
  * The sum of a SKU's losses gives it the right stock, but only their order tells missing units from oversold ones. So this file
  * follows the old cluster's figures through the lost events of orders, by the rules of engine/sales/stock.c. It begins at the SKU's
@@ -32,7 +32,7 @@ static json_t *find_figures(const struct losses *l, json_t *skus, const char *id
 {
     const struct known_sku *sku = known_skus_find(&l->skus, str_from(id));
     if (json_object_get(skus, id) == NULL && sku != NULL &&
-        sku->stock_version < losses_old_below(l)) {
+        sku->stock_version < l->origin.unchanged_below) {
         json_object_set_new(skus, id,
                             json_pack("{s:I, s:I, s:b}", "free",
                                       (json_int_t)(sku->available - sku->missing), "missing",

@@ -13,7 +13,7 @@ static void count_parts(const struct losses *l, json_t *counts, const char *sku,
 {
     struct known_share shares[SKU_PARTS_MAX];
     size_t count = known_skus_expand(&l->skus, str_from(sku), shares);
-    if (units != 0 && count == 0) { /* the SKU is lost, or the format has no parts */
+    if (units != 0 && count == 0) { /* the SKU is lost */
         losses_count(counts, sku, units);
     }
     for (size_t s = 0; units != 0 && s < count; s++) {
@@ -51,21 +51,6 @@ void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t
         int64_t wanted = losses_number(json_array_get(lines, i), "quantity");
         int64_t held = losses_number(losses_find_line(given, sku), "refunded_now");
         count_parts(l, counts, sku, factor * (held < wanted ? held : wanted));
-    }
-}
-
-void losses_add_short_parts(struct losses *l)
-{
-    for (size_t i = 0; i < l->skus.count; i++) {
-        const struct known_sku *s = &l->skus.skus[i];
-        for (size_t p = 0; p < s->parts_count; p++) {
-            int64_t quantity = s->parts[p].quantity;
-            int64_t units =
-                (losses_number(l->short_skus, s->parts[p].sku) + quantity - 1) / quantity;
-            if (units > losses_number(l->short_skus, s->id)) {
-                json_object_set_new(l->short_skus, s->id, json_integer(units));
-            }
-        }
     }
 }
 
@@ -148,6 +133,8 @@ bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *e
 
 /* ---- lost SKUs ---- */
 
+constexpr uint32_t PARTS_FORMAT = 5; /* the first data format in which a SKU can have parts */
+
 /* Returns the SKUs that the cluster lacks and PostgreSQL knows the kind of. One with parts has the audit entry that created it,
  * whose amount is their number. Only a SKU without parts has stock changes. */
 static json_t *find_created(const struct losses *l)
@@ -188,6 +175,7 @@ static json_t *find_ordered(const struct losses *l)
 static void list_lost_parts(struct losses *l)
 {
     json_t *created = find_created(l), *ordered = find_ordered(l), *value;
+    bool may_be_kit = l->origin.format >= PARTS_FORMAT;
     const char *sku;
     json_object_foreach(created, sku, value)
     {
@@ -204,7 +192,7 @@ static void list_lost_parts(struct losses *l)
     }
     json_object_foreach(ordered, sku, value)
     {
-        if (known_skus_find(&l->skus, str_from(sku)) == NULL &&
+        if (may_be_kit && known_skus_find(&l->skus, str_from(sku)) == NULL &&
             json_object_get(created, sku) == NULL) {
             json_object_set_new(l->lost_parts, sku, json_true());
             json_t *row = losses_add(
@@ -224,9 +212,6 @@ static void list_lost_parts(struct losses *l)
 
 enum ctl_exit losses_read_parts(struct losses *l)
 {
-    if (l->format < LOSSES_TOTALS_FORMAT) {
-        return CTL_OK;
-    }
     enum ctl_exit rv = known_skus_read(l->ctl, CLIENT_TARGET_LEADER, 0, &l->skus);
     if (rv == CTL_OK) {
         list_lost_parts(l);

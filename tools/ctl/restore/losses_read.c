@@ -8,7 +8,6 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "proto/format_rules.h"
 #include "proto/record/stored_text.h"
 #include "server/start/restore.h"
 #include "tools/ctl/postgres/history_split.h"
@@ -97,13 +96,6 @@
     " WHERE action = 'persist.accept-loss' AND reason NOT LIKE '%%events 0 to 0'"                  \
     " AND EXISTS (SELECT FROM holdfast.audit_log WHERE action = 'persist.accept-loss'"             \
     " AND " IS_LOST_ENTRY ") AND id / %d < %" PRIu64 " ORDER BY id DESC LIMIT 1"
-
-/* The cluster cannot tell these once a listed command has lowered them. */
-#define ALLOWANCES_SQL                                                                             \
-    "SELECT DISTINCT ON (sale_id, sku) json_build_object('sale', sale_id, 'sku', sku,"             \
-    " 'allowance', fields -> 'oversell_allowance' -> 'new') FROM holdfast.sale_changes"            \
-    " WHERE fields ? 'oversell_allowance' AND log_index < %" PRIu64                                \
-    " ORDER BY sale_id, sku, sequence DESC"
 
 static bool begins_with(const char *text, const char *prefix)
 {
@@ -203,7 +195,7 @@ static void take_entry(struct losses *l, json_t *row)
 {
     if (!losses_is_action(row, "key.remove") || losses_has_api_key(row)) {
         json_array_append(l->entries, row);
-        l->any = true;
+        l->any = l->any || !losses_is_repeated_raise(row);
     }
 }
 
@@ -212,14 +204,7 @@ static void take_payment(struct losses *l, json_t *row)
     json_object_set(l->payments, losses_text(row, "order"), json_object_get(row, "payment"));
 }
 
-static void take_allowance(struct losses *l, json_t *row)
-{
-    const char *sale = losses_text(row, "sale");
-    json_object_set(losses_object(l->allowances, sale), losses_text(row, "sku"),
-                    json_object_get(row, "allowance"));
-}
-
-static enum ctl_exit fail(PGconn *c, const char *why)
+enum ctl_exit losses_fail_read(PGconn *c, const char *why)
 {
     ctl_say("cannot read the losses from PostgreSQL: %s", why != NULL ? why : postgres_error(c));
     ctl_hint("holdfastctl cluster resume --dry-run, with the URL of the schema's owner");
@@ -260,16 +245,16 @@ static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
     struct text sql = TEXT_INIT;
     text_appendf(&sql, "DECLARE losses NO SCROLL CURSOR FOR %s", query);
     postgres_begin(c, "READ ONLY", 0);
-    enum ctl_exit rv = postgres_execute(c, text_cstring(&sql)) ? CTL_OK : fail(c, NULL);
+    enum ctl_exit rv = postgres_execute(c, text_cstring(&sql)) ? CTL_OK : losses_fail_read(c, NULL);
     text_close(&sql);
     for (int count = 1; rv == CTL_OK && count > 0;) {
         PGresult *rows = PQexec(c, "FETCH 10000 FROM losses");
-        rv = PQresultStatus(rows) == PGRES_TUPLES_OK ? CTL_OK : fail(c, NULL);
+        rv = PQresultStatus(rows) == PGRES_TUPLES_OK ? CTL_OK : losses_fail_read(c, NULL);
         count = PQntuples(rows);
         for (int i = 0; rv == CTL_OK && i < count; i++) {
             json_t *row = json_loads(PQgetvalue(rows, i, 0), 0, NULL);
             if (row == NULL) {
-                rv = fail(c, "a row is not valid JSON in UTF-8");
+                rv = losses_fail_read(c, "a row is not valid JSON in UTF-8");
                 break;
             }
             if (may_be_escaped) {
@@ -284,15 +269,12 @@ static enum ctl_exit read_rows(struct losses *l, PGconn *c, const char *query,
     return rv;
 }
 
-static enum ctl_exit read_servers(struct losses *l, struct ctl_servers *s, const char *table,
-                                  const char *query, void (*take)(struct losses *l, json_t *row))
+static enum ctl_exit read_servers(struct losses *l, struct ctl_servers *s, const char *query,
+                                  void (*take)(struct losses *l, json_t *row))
 {
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; rv == CTL_OK && i < s->known.count; i++) {
-        PGconn *c = s->connections[i];
-        /* An older schema has no audit log, and a new database may have no schema. */
-        int found = postgres_value(c, "SELECT 1 WHERE to_regclass($1) IS NOT NULL", table, NULL, 0);
-        rv = found < 0 ? fail(c, NULL) : found == 0 ? CTL_OK : read_rows(l, c, query, take);
+        rv = read_rows(l, s->connections[i], query, take);
     }
     return rv;
 }
@@ -307,10 +289,10 @@ static enum ctl_exit read_for_missing_units(struct losses *l, struct ctl_servers
 {
     char sql[512];
     snprintf(sql, sizeof sql, BACKUP_SEQUENCE_SQL, losses_old_below(l));
-    enum ctl_exit rv = read_servers(l, s, "holdfast.pruned", sql, take_backup_sequence);
+    enum ctl_exit rv = read_servers(l, s, sql, take_backup_sequence);
     losses_find_first_gap(l);
     snprintf(sql, sizeof sql, OVERSOLD_SQL, losses_old_below(l));
-    return rv == CTL_OK ? read_servers(l, s, "holdfast.stock_changes", sql, take_oversold) : rv;
+    return rv == CTL_OK ? read_servers(l, s, sql, take_oversold) : rv;
 }
 
 enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
@@ -318,31 +300,28 @@ enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
     const struct backup_point *b = &l->backup;
     uint64_t old_below = losses_old_below(l);
     char sql[4096];
+    enum ctl_exit rv = losses_read_origin(l, s);
     snprintf(sql, sizeof sql, LAST_INDEX_SQL, b->time_ms);
-    enum ctl_exit rv = read_servers(l, s, "holdfast.set_aside", sql, take_last_index);
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_last_index) : rv;
     snprintf(sql, sizeof sql, EVENTS_SQL, b->time_ms, l->last_index - SAME_CLUSTER, "<>");
-    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_event) : rv;
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_event) : rv;
     snprintf(sql, sizeof sql, EVENTS_SQL, b->time_ms, l->last_index - SAME_CLUSTER, "=");
-    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_import) : rv;
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_import) : rv;
     if (rv == CTL_OK && json_object_size(l->pruned_shipped) > 0) {
         snprintf(sql, sizeof sql, PRUNED_SHIPPED_SQL, old_below);
-        rv = read_servers(l, s, "holdfast.shipments", sql, take_pruned_shipped);
+        rv = read_servers(l, s, sql, take_pruned_shipped);
     }
-    rv = rv == CTL_OK && losses_knows_shelf(l) ? read_for_missing_units(l, s) : rv;
+    rv = rv == CTL_OK ? read_for_missing_units(l, s) : rv;
     snprintf(sql, sizeof sql, STRAYS_SQL, b->time_ms, l->last_index - SAME_CLUSTER);
-    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_stray) : rv;
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_stray) : rv;
     losses_take_strays(l);
     snprintf(sql, sizeof sql, PAYMENTS_SQL, b->time_ms);
-    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.set_aside", sql, take_payment) : rv;
-    snprintf(sql, sizeof sql, ALLOWANCES_SQL, old_below);
-    rv = rv == CTL_OK ? read_servers(l, s, "holdfast.sale_changes", sql, take_allowance) : rv;
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_payment) : rv;
     uint64_t after = b->index != 0 ? b->index : old_below;
-    if (rv == CTL_OK && format_has_rule(l->format, RULE_ACCEPTED_LOSS_IS_RECORDED)) {
-        snprintf(sql, sizeof sql, ACCEPTED_LOSS_SQL, BATCH_COMMANDS_MAX, old_below,
-                 BATCH_COMMANDS_MAX, after, b->time_ms, BATCH_COMMANDS_MAX, old_below);
-        rv = read_servers(l, s, "holdfast.audit_log", sql, take_entry);
-    }
+    snprintf(sql, sizeof sql, ACCEPTED_LOSS_SQL, BATCH_COMMANDS_MAX, old_below, BATCH_COMMANDS_MAX,
+             after, b->time_ms, BATCH_COMMANDS_MAX, old_below);
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_entry) : rv;
     snprintf(sql, sizeof sql, ENTRIES_SQL, BATCH_COMMANDS_MAX, old_below, BATCH_COMMANDS_MAX, after,
              b->time_ms, losses_after_dump_sql);
-    return rv == CTL_OK ? read_servers(l, s, "holdfast.audit_log", sql, take_entry) : rv;
+    return rv == CTL_OK ? read_servers(l, s, sql, take_entry) : rv;
 }

@@ -7,16 +7,12 @@
  * and a dispute that is won later can still reverse it. Consecutive reports of one order become one row with their net result. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
-#include "proto/format_rules.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
-#define PLATFORM             "platform" /* the author of the refunds that the payment platform reports */
-#define DATED_TOTAL_FORMAT   3 /* the first data format in which such a report has a time */
-#define STATED_AMOUNT_FORMAT 6 /* the first in which a refund of units can state its amount */
+#define PLATFORM "platform" /* the author of the refunds that the payment platform reports */
 
 void losses_count_refunded(const struct losses *l, json_t *counts, const json_t *event,
                            int64_t factor)
@@ -66,11 +62,9 @@ static void add_total_command(struct losses *l, json_t *row, const struct platfo
     if (total->order[0] != '\0') {
         text_appendf(&options, " --order %s", shell_word(total->order));
     }
-    if (l->format >= DATED_TOTAL_FORMAT) {
-        char time[CLOCK_RFC3339_SIZE];
-        clock_format_rfc3339(total->as_of_ms, time);
-        text_appendf(&options, " --as-of %s", time);
-    }
+    char time[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(total->as_of_ms, time);
+    text_appendf(&options, " --as-of %s", time);
     if (total->reason[0] != '\0') {
         text_appendf(&options, " --reason=%s", shell_word(total->reason));
     }
@@ -111,7 +105,7 @@ static const json_t *find_first_report(const struct losses *l, const json_t *eve
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
         if (!losses_is_refund(event) && !losses_is_type(event, "order.exchanged") &&
-            !losses_is_listed_shipment(l, event)) {
+            !losses_is_listed_shipment(event)) {
             continue;
         }
         if (is_after) {
@@ -202,26 +196,12 @@ static void list_reports(struct losses *l, const char *order, const json_t *last
 
 /* ---- refunds that the shop recorded ---- */
 
-bool losses_had_format(const struct losses *l, uint32_t format)
-{
-    bool has = l->format >= format;
-    for (size_t i = 0; !has && i < json_array_size(l->entries); i++) {
-        const json_t *entry = json_array_get(l->entries, i);
-        const char *number = strchr(losses_text(entry, "about"), ' '); /* "format 6" */
-        has = losses_is_action(entry, "format.raise") && number != NULL &&
-              strtol(number, NULL, 10) >= (long)format;
-    }
-    return has;
-}
-
 static bool is_goodwill(const json_t *event)
 {
     return json_is_true(json_object_get(event, "goodwill"));
 }
 
-/* Returns the data format that the options need, or 0. */
-static uint32_t write_refund_options(const struct losses *l, struct text *t, const json_t *money,
-                                     const json_t *units)
+static void write_refund_options(struct text *t, const json_t *money, const json_t *units)
 {
     const json_t *lines = json_object_get(units, "lines");
     bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
@@ -233,11 +213,10 @@ static uint32_t write_refund_options(const struct losses *l, struct text *t, con
                          losses_number(line, "refunded_now"));
         }
     }
-    if (has_units && losses_took_shipped_first(l, units, NULL)) {
+    if (has_units && losses_took_shipped_first(units, NULL)) {
         text_appendf(t, " --shipped");
     }
-    bool states_both = has_units && losses_had_format(l, STATED_AMOUNT_FORMAT);
-    if (states_both || (partial && !has_units) || is_goodwill(money)) {
+    if (partial || is_goodwill(money)) {
         text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
     }
     if (losses_text(money, "reason")[0] != '\0') {
@@ -245,9 +224,7 @@ static uint32_t write_refund_options(const struct losses *l, struct text *t, con
     }
     if (is_goodwill(money)) {
         text_appendf(t, " --goodwill");
-        return rule_format(RULE_REFUNDS_CAN_BE_GOODWILL);
     }
-    return states_both ? STATED_AMOUNT_FORMAT : 0;
 }
 
 static void add_refund_command(struct losses *l, json_t *row, const char *order,
@@ -256,10 +233,7 @@ static void add_refund_command(struct losses *l, json_t *row, const char *order,
     struct text options = TEXT_INIT;
     char step[40];
     snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
-    if (write_refund_options(l, &options, money, units) > l->format) {
-        losses_describe(row, "; raise the data format again before you run the command");
-        losses_add_task(row, "raise_format");
-    }
+    write_refund_options(&options, money, units);
     losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
                        text_cstring(&options), losses_refund_key(l, units, step, order));
     losses_expect(l, row,
@@ -268,14 +242,14 @@ static void add_refund_command(struct losses *l, json_t *row, const char *order,
     text_close(&options);
 }
 
-static bool is_restocked_by_clearing(const struct losses *l, const json_t *event)
+static bool is_restocked_by_clearing(const json_t *event)
 {
-    return l->format >= 6 && json_object_get(event, "rehearsal") != NULL;
+    return json_object_get(event, "rehearsal") != NULL;
 }
 
-bool losses_is_lost_delivery(const struct losses *l, const json_t *event)
+bool losses_is_lost_delivery(const json_t *event)
 {
-    return json_is_true(json_object_get(event, "restocked")) && !is_restocked_by_clearing(l, event);
+    return json_is_true(json_object_get(event, "restocked")) && !is_restocked_by_clearing(event);
 }
 
 /* A restock after the order's last refund makes its units count as sold again, and refunds them anew without money
@@ -284,7 +258,7 @@ static bool list_restock(struct losses *l, const char *order, const json_t *even
 {
     if (losses_restores_units(event)) {
         json_object_set_new(l->restocking, order, json_true());
-        bool is_counted = in_cluster && !is_restocked_by_clearing(l, event);
+        bool is_counted = in_cluster && !is_restocked_by_clearing(event);
         json_t *row = losses_add(
             l, "refund", order, LOSS_NONE, "units were restocked after the refund%s",
             is_counted ? "; they are included in the stock rows, so do not restock them again"
@@ -294,7 +268,7 @@ static bool list_restock(struct losses *l, const char *order, const json_t *even
     if (json_object_get(l->restocking, order) == NULL) {
         return false;
     }
-    if (in_cluster && losses_is_lost_delivery(l, event)) {
+    if (in_cluster && losses_is_lost_delivery(event)) {
         losses_count_refunded(l, l->returned, event, 1);
     }
     if (losses_is_type(event, "order.refunded")) {
@@ -315,7 +289,7 @@ void losses_list_refund(struct losses *l, const char *order, const json_t *money
     }
     const json_t *amount = json_object_get(money, "refunded_now");
     const char *by = losses_text(money, "by");
-    bool restocked = in_cluster && losses_is_lost_delivery(l, units);
+    bool restocked = in_cluster && losses_is_lost_delivery(units);
     json_t *row =
         losses_add(l, "refund", order, in_cluster ? LOSS_MANUAL : LOSS_NONE,
                    "the order was refunded%s%s%s", by[0] != '\0' ? " by " : "", by,

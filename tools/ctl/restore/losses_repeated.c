@@ -110,7 +110,7 @@ void losses_check_repeated(struct losses *l)
 {
     json_t *log = json_object(), *new_ids = json_object();
     size_t count = json_array_size(l->expected);
-    bool is_known = count > 0 && l->format >= LOSSES_AUDIT_LOG_FORMAT && read_log(l, log);
+    bool is_known = count > 0 && read_log(l, log);
     for (size_t i = 0; i < count; i++) {
         json_t *row = json_object_get(json_array_get(l->expected, i), "row");
         json_object_set_new(row, "repeated", is_known ? json_true() : json_null());

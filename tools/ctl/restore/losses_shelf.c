@@ -1,4 +1,4 @@
-/* What the shelf needs after a restore, apart from shipments and the sums of stock. Since data format 9. See losses.h and
+/* What the shelf needs after a restore, apart from shipments and the sums of stock. See losses.h and
  * docs/internals/design/stock.md.
  *
  * Two facts are in no sum, and each is repeated as a count that changes nothing. The withholding of an earlier restore's order may
@@ -9,16 +9,10 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "proto/format_rules.h"
 #include "tools/ctl/restore/losses.h"
 
 #define COUNTED_REASON "counted before a restore"
 #define WINDOW_COUNTS  256
-
-bool losses_knows_shelf(const struct losses *l)
-{
-    return format_has_rule(l->format, RULE_SHELF_IS_KNOWN);
-}
 
 /* ---- the end of a withholding ---- */
 
@@ -134,7 +128,7 @@ void losses_count_taken_from_stock(struct losses *l)
     {
         const json_t *last = losses_last_event(l, order);
         const char *first = losses_first_order(last);
-        if (losses_knows_shelf(l) && json_object_get(last, "rehearsal") == NULL &&
+        if (json_object_get(last, "rehearsal") == NULL &&
             json_object_get(l->absent, first != NULL ? first : order) == NULL) {
             count_taken_from_stock(l, order, events);
         }
@@ -214,7 +208,7 @@ static enum ctl_exit prepare_count(struct losses *l, const char *id, const char 
 
 enum ctl_exit losses_repeat_counts(struct losses *l, bool is_final)
 {
-    if (l->dry || !losses_knows_shelf(l)) {
+    if (l->dry) {
         return CTL_OK;
     }
     struct losses_command *counts = check_calloc(WINDOW_COUNTS, sizeof counts[0]);

@@ -4,9 +4,6 @@
  * possible until the order's first lost exchange, won dispute or refund of shipped units. Those are only listed, so the shipments
  * after them are listed too. A refund of unshipped units is no obstacle: it takes the same units before and after a shipment.
  *
- * A backup from before data format 9 can record no shipment until the hold has ended and the format is raised. Refunds and
- * exchanges then come first, so each order gets one row with the shipped units that it had in the end.
- *
  * `order ship --paid-before` leaves an event for every order. Orders that have no other lost event get one row together, and
  * their events are kept as text, because a million JSON objects would not fit into memory. */
 #include <inttypes.h>
@@ -30,10 +27,9 @@ bool losses_is_shipment(const json_t *event)
            losses_is_type(event, IMPORTED);
 }
 
-bool losses_is_listed_shipment(const struct losses *l, const json_t *event)
+bool losses_is_listed_shipment(const json_t *event)
 {
-    return losses_knows_shelf(l) && losses_is_shipment(event) &&
-           json_object_get(event, "is_replayed") == NULL;
+    return losses_is_shipment(event) && json_object_get(event, "is_replayed") == NULL;
 }
 
 static int64_t sum_shipped_now(const json_t *event)
@@ -136,7 +132,7 @@ json_t *losses_shipped_lines(const json_t *events)
     return json_array();
 }
 
-bool losses_took_shipped_first(const struct losses *l, const json_t *given, const json_t *placed)
+bool losses_took_shipped_first(const json_t *given, const json_t *placed)
 {
     const json_t *lines = json_object_get(json_object_get(given, "shipment"), "lines");
     bool any = false;
@@ -153,7 +149,7 @@ bool losses_took_shipped_first(const struct losses *l, const json_t *given, cons
         }
         any = any || taken > 0;
     }
-    return any && losses_knows_shelf(l);
+    return any;
 }
 
 /* ---- rows ---- */
@@ -185,15 +181,6 @@ static json_t *add_row(struct losses *l, const json_t *event, enum loss_action a
     return row;
 }
 
-static json_t *add_imports_row(struct losses *l, size_t orders)
-{
-    json_t *row =
-        losses_add(l, "shipment", "imported", LOSS_REPLAYED,
-                   "the earlier shipments of %zu %s were imported", COUNTED(orders, "order"));
-    losses_set_change(row, "shipments.import", "{s:I}", "orders", (json_int_t)orders);
-    return row;
-}
-
 static void mark_refused(json_t *row, const struct reply *reply)
 {
     losses_set_action(row, LOSS_MANUAL);
@@ -201,14 +188,6 @@ static void mark_refused(json_t *row, const struct reply *reply)
                     result_code((enum result)reply->result));
     losses_set_obstacle(row, "refused");
     losses_add_task(row, "repeat_by_hand");
-}
-
-static void ask_for_raise(json_t *row, const char *then)
-{
-    losses_set_action(row, LOSS_MANUAL);
-    losses_describe(
-        row, "; after the hold, raise the data format again and %s before you ship or count", then);
-    losses_add_task(row, "raise_format");
 }
 
 static void expect_entry(struct losses *l, json_t *row, const json_t *event)
@@ -219,7 +198,7 @@ static void expect_entry(struct losses *l, json_t *row, const json_t *event)
                             losses_text(event, "order")));
 }
 
-static json_t *list_with_command(struct losses *l, const json_t *event)
+void losses_list_shipment(struct losses *l, const json_t *event)
 {
     const char *order = losses_text(event, "order");
     json_t *row = add_row(l, event, LOSS_MANUAL);
@@ -241,71 +220,6 @@ static json_t *list_with_command(struct losses *l, const json_t *event)
     }
     expect_entry(l, row, event);
     text_close(&options);
-    return row;
-}
-
-void losses_list_shipment(struct losses *l, const json_t *event)
-{
-    (void)list_with_command(l, event);
-}
-
-/* ---- a backup from before data format 9 ---- */
-
-/* Whether importing again leads to the order's last state. */
-static bool is_only_imported(const json_t *events)
-{
-    bool is_imported = false;
-    for (size_t i = 0; i < json_array_size(events); i++) {
-        const json_t *event = json_array_get(events, i);
-        if (losses_is_shipment(event) && !losses_is_type(event, IMPORTED)) {
-            return false;
-        }
-        is_imported = is_imported || losses_is_shipment(event);
-    }
-    return is_imported && !losses_is_type(json_array_get(events, 0), "order.exchange_placed");
-}
-
-static void list_last_state(struct losses *l, const char *order, json_t *lines)
-{
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        json_t *line = json_array_get(lines, i);
-        json_object_set(line, "shipped_now", json_object_get(line, "quantity"));
-    }
-    json_t *event =
-        json_pack("{s:s, s:s, s:O}", "type", "order.shipped", "order", order, "lines", lines);
-    ask_for_raise(list_with_command(l, event), "apply this row");
-    json_decref(event);
-}
-
-void losses_list_later_shipments(struct losses *l)
-{
-    bool has_imports = l->imports_count > 0 || json_object_size(l->pruned_shipped) > 0;
-    size_t imported = l->imports_count;
-    const char *order;
-    json_t *events;
-    if (losses_knows_shelf(l) || !l->has_shipments) {
-        return;
-    }
-    json_object_foreach(l->orders, order, events)
-    {
-        const char *first = losses_first_order(losses_last_event(l, order));
-        if (json_object_get(l->absent, first != NULL ? first : order) != NULL) {
-            continue;
-        }
-        json_t *lines = losses_shipped_lines(events);
-        if (is_only_imported(events)) {
-            has_imports = true;
-            imported++;
-        } else if (json_array_size(lines) > 0) {
-            list_last_state(l, order, lines);
-        }
-        json_decref(lines);
-    }
-    if (has_imports) {
-        json_t *row = add_imports_row(l, imported);
-        ask_for_raise(row, "repeat the import with its original time");
-        losses_add_task(row, "repeat_by_hand");
-    }
 }
 
 /* ---- what is repeated ---- */
@@ -353,8 +267,7 @@ static bool stops_replay(const json_t *event)
 enum ctl_exit losses_replay_shipments(struct losses *l, const json_t *events)
 {
     size_t end = 0;
-    while (losses_knows_shelf(l) && end < json_array_size(events) &&
-           !stops_replay(json_array_get(events, end))) {
+    while (end < json_array_size(events) && !stops_replay(json_array_get(events, end))) {
         end++;
     }
     enum ctl_exit rv = CTL_OK;
@@ -400,7 +313,10 @@ static enum ctl_exit replay_window(struct losses *l, struct losses_command *wind
 
 static enum ctl_exit replay_imports(struct losses *l)
 {
-    (void)add_imports_row(l, l->imports_count);
+    json_t *row = losses_add(l, "shipment", "imported", LOSS_REPLAYED,
+                             "the earlier shipments of %zu %s were imported",
+                             COUNTED(l->imports_count, "order"));
+    losses_set_change(row, "shipments.import", "{s:I}", "orders", (json_int_t)l->imports_count);
     if (l->dry) {
         return CTL_OK;
     }
@@ -441,9 +357,6 @@ enum ctl_exit losses_settle_imports(struct losses *l)
     enum ctl_exit rv = CTL_OK;
     const char *sku;
     json_t *units;
-    if (!losses_knows_shelf(l)) {
-        return CTL_OK;
-    }
     json_object_foreach(l->pruned_shipped, sku, units)
     {
         rv = rv == CTL_OK ? replay_pruned(l, sku, json_integer_value(units)) : rv;

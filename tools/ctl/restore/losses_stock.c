@@ -7,17 +7,18 @@
  *
  * A catalogue can lose orders for tens of thousands of SKUs, so each step sends the commands of many SKUs together.
  *
- * Failure modes: before data format 8, a SKU can have fewer units than must be taken, for example after pre-orders. Its sales are
- * then paused, and their rows lower the oversell allowances (losses_changes.c). A SKU with both missing and oversold units needs two
- * commands. If a run ends between them, and staff change that SKU's stock before the next run, the SKU must be counted. */
+ * Failure modes: only a cluster on hold can be oversold by a command. If selling has resumed, or if an earlier release has already
+ * been refused, a SKU can have fewer units than must be taken. The rest is listed as a shortfall. A SKU with both missing and
+ * oversold units needs two commands. If a run ends between them, and staff change that SKU's stock before the next run, the SKU
+ * must be counted. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "proto/command/reply.h"
-#include "proto/format_rules.h"
 #include "proto/recovery/held_back.h"
 #include "server/start/restore.h"
 #include "tools/ctl/core/shell.h"
@@ -53,21 +54,11 @@ static bool has_lost_orders(const struct sku_loss *s)
     return s->held > 0 || s->departed > 0;
 }
 
-/* Whether lost orders need more units than are available. From format 8 on, an adjustment then oversells the SKU. */
-static bool oversells(const struct losses *l, const struct sku_loss *s, int64_t units)
+/* Whether lost orders need more units than are available. An adjustment then oversells the SKU. */
+static bool oversells(const struct sku_loss *s, int64_t units)
 {
     const Holdfast__Sku *sku = s->before->skus->items[0];
-    return format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS) &&
-           ((has_lost_orders(s) && units > sku->available) || units > sku->received);
-}
-
-/* A write-off also takes units that restored orders hold, which are then missing. A listed refund or exchange would be taken for
- * that of a missing unit before format 9, and undo this. So only available units are taken then, as in format 1, which has no write-off. */
-static bool can_write_off(const struct losses *l, const struct sku_loss *s, int64_t units)
-{
-    bool is_undone = !losses_knows_shelf(l) && losses_number(l->returned, s->id) != 0;
-    return l->format >= command_kind_format(COMMAND_STOCK_WRITE_OFF) && !is_undone &&
-           !oversells(l, s, units);
+    return (has_lost_orders(s) && units > sku->available) || units > sku->received;
 }
 
 static void prepare_removal(const struct losses *l, struct sku_loss *s, int64_t units,
@@ -99,12 +90,11 @@ static enum ctl_exit recall_reply(struct losses *l, struct sku_loss *s)
 static enum ctl_exit take_part(struct losses *l, struct sku_loss *s, int64_t *left)
 {
     /* The refusal is stored under its key, so a second run gets the same number. */
-    int64_t most = l->format > 1 ? s->step->reply.amount : s->before->skus->items[0]->available;
-    most = most < *left ? most : *left;
+    int64_t most = MIN(s->step->reply.amount, *left);
     if (s->step->reply.result != RESULT_INSUFFICIENT_STOCK || most <= 0) {
         return CTL_OK;
     }
-    prepare_removal(l, s, most, "hold-part", can_write_off(l, s, most));
+    prepare_removal(l, s, most, "hold-part", !oversells(s, most));
     enum ctl_exit rv = losses_submit(l, &s->step->command, &s->step->reply);
     rv = rv == CTL_OK ? recall_reply(l, s) : rv;
     *left -= s->step->reply.result == RESULT_OK ? most : 0;
@@ -129,8 +119,7 @@ static enum ctl_exit read_sku(struct losses *l, struct sku_loss *s)
     return rv;
 }
 
-/* Prepares the count that changes nothing and records units of lost orders in the ledger. Pre-orders can leave `received` below
- * zero, which any count would change before format 8. */
+/* Prepares the count that changes nothing and records units of lost orders in the ledger. */
 static void prepare_record(struct losses *l, struct sku_loss *s, bool have_departed)
 {
     int64_t units = have_departed ? s->departed : s->held;
@@ -139,14 +128,11 @@ static void prepare_record(struct losses *l, struct sku_loss *s, bool have_depar
         return;
     }
     const Holdfast__Sku *sku = s->before->skus->items[0];
-    if (sku->received < 0 && !format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS)) {
-        return;
-    }
     held_back_write_reason(s->reason, units, have_departed, clock_wall_ms());
     struct command *c =
         losses_begin_command(l, s->step, have_departed ? "departed" : "record", s->id);
     c->kind = COMMAND_STOCK_COUNT;
-    c->if_version = l->format >= 3 ? command_if_stock(sku->version, sku->received) : 0;
+    c->if_version = command_if_stock(sku->version, sku->received);
     c->stock_count.sku = str_from(s->id);
     c->stock_count.reason = str_from(s->reason);
     c->stock_count.counted = sku->received > 0 ? sku->received : 0;
@@ -215,8 +201,8 @@ static enum ctl_exit write_off_part(struct losses *l, struct sku_loss *s, int64_
 static enum ctl_exit prepare_hold(struct losses *l, struct sku_loss *s)
 {
     int64_t left = -s->sum;
-    bool has_missing = s->missing > 0 && format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS);
-    bool is_write_off = can_write_off(l, s, left) || (has_missing && size_write_off(s) >= left);
+    bool has_missing = s->missing > 0;
+    bool is_write_off = !oversells(s, left) || (has_missing && size_write_off(s) >= left);
     enum ctl_exit rv = has_missing && !is_write_off ? write_off_part(l, s, &left) : CTL_OK;
     prepare_removal(l, s, left, "hold", is_write_off);
     return rv;
@@ -272,8 +258,7 @@ static enum ctl_exit mark_missing_units(struct losses *l, const char *id, json_t
     }
     const Holdfast__Sku *sku = response->skus->items[0];
     json_int_t missing = sku->missing;
-    json_int_t oversold =
-        format_has_rule(l->format, RULE_RESTORE_KEEPS_PREORDERS) ? -sku->available : 0;
+    json_int_t oversold = -sku->available;
     if (oversold > 0) {
         losses_describe(row, "; it is oversold by %lld until the next delivery or release",
                         oversold);
@@ -297,7 +282,8 @@ static enum ctl_exit finish_sku(struct losses *l, struct sku_loss *s)
     const char *id = s->id;
     int64_t sum = s->sum;
     bool is_new = s->before == NULL && (!has_lost_orders(s) || !l->dry);
-    bool is_taken = s->before != NULL && is_done(&s->step->reply);
+    /* A dry run does not create a lost SKU. */
+    bool is_taken = s->before != NULL ? is_done(&s->step->reply) : !is_new;
     int64_t left = sum < 0 && !is_taken ? -sum : 0;
     enum ctl_exit rv = left > 0 && s->before != NULL ? take_part(l, s, &left) : CTL_OK;
     if (rv == CTL_OK && sum < 0 && left < -sum) {
@@ -334,13 +320,12 @@ static enum ctl_exit finish_sku(struct losses *l, struct sku_loss *s)
         }
     }
     if (rv == CTL_OK && left > 0) {
-        losses_count(l->short_skus, id, left);
         json_t *row = losses_add(
             l, "stock", id, LOSS_MANUAL,
-            "lost orders have %" PRId64 " more units than can be taken off sale, so the "
-            "SKU's sales are paused: lower their oversell allowances with the commands of "
-            "their rows before you resume them. After the next delivery, you can raise them "
-            "again and run: holdfastctl sku write-off --reason '" REASON "' -- %s %" PRId64,
+            "lost orders have %" PRId64 " more units than can be taken off sale: lower the "
+            "oversell allowances of the SKU's sales by as many, and do not run the release "
+            "commands of its orders. After the next delivery, "
+            "run: holdfastctl sku write-off --reason '" REASON "' -- %s %" PRId64,
             left, shell_word(id), left);
         losses_set_change(row, "stock.shortfall", "{s:I}", "units", (json_int_t)left);
         losses_set_obstacle(row, "not_in_stock");
@@ -361,18 +346,6 @@ static json_t *index_first_entries(const struct losses *l)
     return entries;
 }
 
-/* Returns a new object with the missing units in each SKU's figures. */
-static json_t *list_missing(json_t *figures)
-{
-    json_t *missing = json_object(), *value;
-    const char *sku;
-    json_object_foreach(figures, sku, value)
-    {
-        losses_count(missing, sku, losses_number(value, "missing"));
-    }
-    return missing;
-}
-
 /* A SKU's missing units can change although it has no sum, for example by a repeated late payment. */
 static void add_to_sums(struct losses *l, json_t *skus)
 {
@@ -389,9 +362,7 @@ static enum ctl_exit settle_skus(struct losses *l)
     struct sku_loss *skus = check_calloc(WINDOW_SKUS, sizeof skus[0]);
     struct losses_command *steps = check_calloc(WINDOW_SKUS, sizeof steps[0]);
     enum ctl_exit rv = CTL_OK;
-    bool knows_shelf = losses_knows_shelf(l);
-    json_t *figures = knows_shelf ? losses_follow_figures(l) : NULL;
-    json_t *missing = knows_shelf ? list_missing(figures) : losses_count_missing(l);
+    json_t *figures = losses_follow_figures(l);
     json_t *first_entries = index_first_entries(l);
     add_to_sums(l, figures);
     add_to_sums(l, l->oversold);
@@ -405,11 +376,11 @@ static enum ctl_exit settle_skus(struct losses *l)
                 (struct sku_loss){.id = id,
                                   .step = &steps[count],
                                   .sum = losses_number(l->units, id),
-                                  .missing = losses_number(missing, id),
+                                  .missing = losses_number(json_object_get(figures, id), "missing"),
                                   .figures = json_object_get(figures, id),
-                                  .departed = l->format > 1 ? losses_number(l->departed, id) : 0,
+                                  .departed = losses_number(l->departed, id),
                                   .first_entry = json_object_get(first_entries, id),
-                                  .held = l->format > 1 ? losses_number(l->held_back, id) : 0};
+                                  .held = losses_number(l->held_back, id)};
             count++;
         }
         for (size_t i = 0; rv == CTL_OK && i < count; i++) {
@@ -418,51 +389,20 @@ static enum ctl_exit settle_skus(struct losses *l)
         rv = rv == CTL_OK ? record_units(l, skus, count, false) : rv;
         rv = rv == CTL_OK ? record_units(l, skus, count, true) : rv;
         rv = rv == CTL_OK ? take_off_sale(l, skus, count) : rv;
-        rv = rv == CTL_OK && knows_shelf ? state_oversold(l, skus, count) : rv;
+        rv = rv == CTL_OK ? state_oversold(l, skus, count) : rv;
         for (size_t i = 0; i < count; i++) {
             rv = rv == CTL_OK ? finish_sku(l, &skus[i]) : rv;
             ctl_free(skus[i].before);
         }
     }
     json_decref(figures);
-    json_decref(missing);
     json_decref(first_entries);
     free(steps);
     free(skus);
     return rv;
 }
 
-static enum ctl_exit pause_if_short(struct losses *l, const Holdfast__Sale *sale)
-{
-    for (size_t i = 0; i < sale->n_offers && sale->phase != SALE_CLOSED; i++) {
-        if (json_object_get(l->short_skus, sale->offers[i]->sku) != NULL) {
-            struct command c = {.kind = COMMAND_SALE_PAUSE,
-                                .key = str_from(losses_key(l, "pause", sale->id)),
-                                .sale_control = {.sale = str_from(sale->id),
-                                                 .expected_version = COMMAND_VERSION_ANY}};
-            struct reply reply;
-            (void)losses_array(l->sale_changes, sale->id); /* so that it gets a row */
-            return l->dry ? CTL_OK : losses_submit(l, &c, &reply);
-        }
-    }
-    return CTL_OK;
-}
-
-static enum ctl_exit pause_short_sales(struct losses *l)
-{
-    Holdfast__List list = HOLDFAST__LIST__INIT;
-    struct ctl_pages pages = {
-        .question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, CLIENT_TARGET_LEADER}};
-    enum ctl_exit rv = CTL_OK;
-    while (ctl_next_page(l->ctl, &pages)) {
-        for (size_t i = 0; rv == CTL_OK && i < pages.count; i++) {
-            rv = pause_if_short(l, pages.items[i]);
-        }
-    }
-    return rv != CTL_OK ? rv : pages.rv;
-}
-
-/* The lost entries may include those of an earlier restore. Where `withheld` is a figure of the SKU, a release must lower it. */
+/* The lost entries may include those of an earlier restore. A release among them must lower `withheld` again. */
 static void count_held_back(struct losses *l, const char *sku, const json_t *change)
 {
     const char *name = losses_text(change, "kind");
@@ -473,8 +413,7 @@ static void count_held_back(struct losses *l, const char *sku, const json_t *cha
     if (strcmp(name, "write_off") == 0) {
         return;
     }
-    if (losses_knows_shelf(l) &&
-        held_back_read_end(kind, losses_number(change, "change"), reason, &end)) {
+    if (held_back_read_end(kind, losses_number(change, "change"), reason, &end)) {
         char subject[sizeof end.order + sizeof " released"];
         snprintf(subject, sizeof subject, "%s %s", end.order,
                  end.is_shipped ? "shipped" : "released");
@@ -525,7 +464,5 @@ enum ctl_exit losses_settle_stock(struct losses *l)
     losses_book_cancelled(l);
     enum ctl_exit rv = settle_skus(l);
     rv = rv == CTL_OK ? losses_repeat_ends(l) : rv;
-    rv = rv == CTL_OK ? losses_repeat_counts(l, false) : rv;
-    losses_add_short_parts(l);
-    return rv == CTL_OK && json_object_size(l->short_skus) > 0 ? pause_short_sales(l) : rv;
+    return rv == CTL_OK ? losses_repeat_counts(l, false) : rv;
 }

@@ -9,8 +9,7 @@
 
 #include "base/advice.h"
 #include "base/clock.h"
-
-#define STOCK_EVENTS_FORMAT 2 /* the first data format whose stock changes reach PostgreSQL */
+#include "proto/format_rules.h"
 
 static json_t *take_rows(struct losses *l)
 {
@@ -55,11 +54,9 @@ static enum ctl_exit settle(struct losses *l)
     json_t *exchange_rows = take_rows(l);
     append_rows(l, sku_rows);
     rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
-    losses_mark_short_orders(l, order_rows);
     append_rows(l, order_rows);
     rv = rv == CTL_OK ? losses_list_changes(l) : rv;
     append_rows(l, exchange_rows);
-    losses_list_later_shipments(l);
     losses_list_strays(l);
     return rv == CTL_OK ? losses_link_rows(l) : rv;
 }
@@ -85,7 +82,7 @@ static size_t count_rows(const struct losses *l, const char *action)
 
 /* ---- after persist adopt ---- */
 
-/* The mark is a comment, which every version of the schema can carry. It names the cluster, so an adoption outdates it. */
+/* The mark is a comment. It names the cluster, so an adoption outdates it. */
 #define REBUILT "rebuilt from a backup of cluster "
 
 enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
@@ -140,7 +137,6 @@ static bool ask_leader(struct losses *l, bool *on_hold)
         cluster_id_format(leader->cluster_id.data, id);
     }
     *on_hold = leader->on_hold_since_ms != 0;
-    l->format = leader->format;
     ctl_free(response);
     return strcasecmp(id, ctl_text(ctl, "cluster-id")) == 0;
 }
@@ -161,7 +157,7 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
         outcome = RESUME_REBUILT;
     } else if (on_hold && was_behind) {
         outcome = RESUME_BEHIND;
-    } else if (on_hold && l->format < STOCK_EVENTS_FORMAT) {
+    } else if (on_hold && !format_has_rule(l->origin.format, RULE_STOCK_HAS_LEDGER)) {
         outcome = RESUME_OLD_FORMAT;
     } else if (on_hold && ctl_given(ctl, "keep-hold")) {
         outcome = RESUME_KEPT;
@@ -172,13 +168,16 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
     return outcome;
 }
 
-/* The staff changes that a data format records nowhere in PostgreSQL, or "". */
-static const char *unrecorded_changes(uint32_t format)
+/* The staff changes that the backup's data format recorded nowhere in PostgreSQL, or "". */
+static const char *unrecorded_changes(const struct losses *l)
 {
-    return format >= LOSSES_AUDIT_LOG_FORMAT ? ""
-           : format >= STOCK_EVENTS_FORMAT
-               ? "denials and revoked credentials"
-               : "changes to stock and sales, denials and revoked credentials";
+    if (l->origin.format >= command_kind_format(COMMAND_NOTE)) {
+        return "";
+    }
+    if (format_has_rule(l->origin.format, RULE_STOCK_HAS_LEDGER)) {
+        return "denials and revoked credentials";
+    }
+    return "changes to stock and sales, denials and revoked credentials";
 }
 
 static void say_unknown(const struct losses *l, bool asked)
@@ -195,8 +194,7 @@ static void say_unknown(const struct losses *l, bool asked)
                 "changes that reached neither the backup nor PostgreSQL, or later entries in "
                 "waiting lines%s%s",
                 time, l->any ? "the later changes in the list" : "no later change",
-                l->format < LOSSES_AUDIT_LOG_FORMAT ? ", or later " : "",
-                unrecorded_changes(l->format));
+                unrecorded_changes(l)[0] != '\0' ? ", or later " : "", unrecorded_changes(l));
     }
     ctl_say("report all of the platform's payments, refunds and disputes again, from ten minutes "
             "before that time and also for listed orders. Follow every step of \"Check the last "
@@ -208,10 +206,11 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
 {
     switch (outcome) {
     case RESUME_SELLING:
-        if (l->format < LOSSES_AUDIT_LOG_FORMAT) {
-            ctl_say("warning: in data format %u, PostgreSQL does not record %s, so any that came "
+        if (unrecorded_changes(l)[0] != '\0') {
+            ctl_say("warning: the backup is in data format %u, in which PostgreSQL did not record "
+                    "%s, so any that came "
                     "after the backup are lost",
-                    l->format, unrecorded_changes(l->format));
+                    l->origin.format, unrecorded_changes(l));
         }
         ctl_say("warning: the cluster is selling again, although orders may be missing. With "
                 "--keep-hold, it would have waited for you");
@@ -245,9 +244,9 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
                 "no record of later changes");
         break;
     case RESUME_OLD_FORMAT:
-        ctl_say(
-            "the cluster stays on hold, because in data format %u PostgreSQL does not record %s",
-            l->format, unrecorded_changes(l->format));
+        ctl_say("the cluster stays on hold, because the backup is in data format %u, in which "
+                "PostgreSQL did not record %s",
+                l->origin.format, unrecorded_changes(l));
         break;
     }
     ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then holdfastctl "
@@ -343,7 +342,6 @@ static void init_losses(struct losses *l, struct ctl *ctl, const Holdfast__NodeS
         l, ctl,
         (struct backup_point){.time_ms = leader->on_hold_since_ms, .new_index = leader->last_index},
         ctl_given(ctl, "dry-run"));
-    l->format = leader->format;
 }
 
 enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows)

@@ -12,7 +12,7 @@ enum resume_outcome {
     RESUME_KEPT,       /* by --keep-hold */
     RESUME_REBUILT,    /* a database was rebuilt from a backup, so it would not know of losses */
     RESUME_BEHIND,     /* a database ends before the backup, with the same consequence */
-    RESUME_OLD_FORMAT, /* stock changes leave no trace in PostgreSQL */
+    RESUME_OLD_FORMAT, /* in the backup's format, stock changes left no trace in PostgreSQL */
 };
 
 /* Settles the losses after the databases have been adopted, and ends the hold if there are none. The caller has
