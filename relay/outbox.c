@@ -19,12 +19,14 @@
 #include "base/failpoint.h"
 #include "base/text.h"
 #include "storage/postgres/connection/connect.h"
+#include "storage/postgres/schema/schema_version.h"
 
 #define TYPE_SIZE_MAX 64
 #define STAY_MS       3000 /* silence of ours that PostgreSQL takes for granted: see SETTINGS */
 
 enum statement {
     SETTINGS,
+    IS_UNMIGRATED,
     IS_READ_ONLY,
     LOCK,
     BEGIN_CURSORS,
@@ -40,7 +42,7 @@ enum statement {
     DELIVER,
     COMMIT,
     ROLLBACK,
-    CAN_NOTE_TROUBLE,
+    NOTE_TROUBLE,
     DISABLE,
     LIST_SINKS,
     MEASURE,
@@ -68,6 +70,7 @@ static const char *const statements[] = {
         "SET idle_in_transaction_session_timeout = '20s';"
         "SET tcp_keepalives_idle = 5; SET tcp_keepalives_interval = 3;"
         "SET tcp_keepalives_count = 3; SET tcp_user_timeout = 15000",
+    [IS_UNMIGRATED] = SCHEMA_IS_OLDER_SQL,
     [IS_READ_ONLY] = "SELECT WHERE current_setting('transaction_read_only') = 'on'",
     [LOCK] = "SELECT WHERE pg_try_advisory_lock(hashtextextended('holdfast-relay ' || $1, 0))",
     /* Also writes those that are there already: who cannot note must not send. */
@@ -121,9 +124,7 @@ static const char *const statements[] = {
                 " WHERE u.sink = $1 AND u.shard = n.shard AND u.sequence = n.sequence",
     [COMMIT] = "COMMIT",
     [ROLLBACK] = "ROLLBACK",
-    /* An older schema has nowhere to note it. */
-    [CAN_NOTE_TROUBLE] =
-        "SELECT WHERE to_regprocedure('holdfast.note_trouble(text, text)') IS NOT NULL",
+    [NOTE_TROUBLE] = "SELECT holdfast.note_trouble($1, $2)",
     [DISABLE] = "UPDATE holdfast.sinks SET enabled = false, reason = $2 WHERE name = $1",
     [LIST_SINKS] =
         "SELECT name, url, array_to_string(valid, E'\\n'), enabled::integer,"
@@ -272,7 +273,14 @@ int outbox_open(struct outbox *o, const char *url)
         return fail(o, error);
     }
     CHECK(PQsetnonblocking(o->conn, 1) == 0);
-    return run_count(o, SETTINGS, NULL, 0) < 0 ? -1 : prepare(o);
+    if (run_count(o, SETTINGS, NULL, 0) < 0) {
+        return -1;
+    }
+    int64_t unmigrated = run_count(o, IS_UNMIGRATED, nullptr, 0);
+    if (unmigrated != 0) {
+        return unmigrated < 0 ? -1 : fail(o, SCHEMA_NOT_MIGRATED);
+    }
+    return prepare(o);
 }
 
 void outbox_close(struct outbox *o)
@@ -537,14 +545,7 @@ int outbox_disable(struct outbox *o, const char *sink, const char *reason)
 int outbox_note_trouble(struct outbox *o, const char *sink, const char *error)
 {
     const char *const values[] = {sink, error};
-    int64_t known = run_count(o, CAN_NOTE_TROUBLE, NULL, 0);
-    if (known <= 0) {
-        return known < 0 ? -1 : 0;
-    }
-    PGresult *r = finish(o, PQsendQueryParams(o->conn, "SELECT holdfast.note_trouble($1, $2)", 2,
-                                              NULL, values, NULL, NULL, 0));
-    PQclear(r);
-    return r == NULL ? -1 : 0;
+    return run_count(o, NOTE_TROUBLE, values, 2) < 0 ? -1 : 0;
 }
 
 /* ---- all sinks ---- */

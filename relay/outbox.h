@@ -27,7 +27,7 @@ struct outbox {
     char error[OUTBOX_ERROR_SIZE];
 };
 
-/* url: connection string; what it says wins over the time limits set here. */
+/* url: connection string; what it says wins over the time limits set here. Fails if the database is not migrated. */
 int outbox_open(struct outbox *o, const char *url);
 void outbox_close(struct outbox *o);
 const char *outbox_error(const struct outbox *o);

@@ -33,11 +33,3 @@ bool person_is_staff_in(const struct person_entry *entry, struct str name)
            str_equal(person_of_credential(entry->credential), name) ||
            str_equal(person_of_subject(entry->action, entry->about), name);
 }
-
-bool person_format_4_harms(const struct person_entry *entry, struct str name)
-{
-    return (person_format_4_renames(entry->credential, name) &&
-            !str_equal(person_of_credential(entry->credential), name)) ||
-           (person_format_4_renames(entry->about, name) &&
-            !str_equal(person_of_subject(entry->action, entry->about), name));
-}

@@ -32,7 +32,4 @@ static inline bool person_format_4_renames(struct str text, struct str name)
            memcmp(text.ptr + prefix, name.ptr, name.len) == 0;
 }
 
-/* Whether that erasure rewrites a text of the entry that is not a credential of the person. */
-bool person_format_4_harms(const struct person_entry *entry, struct str name);
-
 #endif

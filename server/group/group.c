@@ -421,7 +421,6 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
         withheld_import_tick(g->withheld, now_ms);
         audit_copy_tick(g->audit_copy, now_ms);
         draw_copy_tick(g->draw_copy, now_ms);
-        schema_watch_tick(&g->schema_watch, g, now_ms);
     }
     group_turn(g, draining);
 }
@@ -515,7 +514,6 @@ void group_end(struct group *g)
         members_end(g->members);
         settings_end(g->settings);
         audit_copy_end(g->audit_copy);
-        schema_watch_reset(&g->schema_watch);
         beginning_reset(g->beginning);
         installs_cancel(g->installs);
     }

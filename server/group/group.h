@@ -21,7 +21,6 @@
 #include "server/group/fine_timer.h"
 #include "server/group/persist_driver.h"
 #include "server/group/requester.h"
-#include "server/group/schema_watch.h"
 #include "server/group/submit_queue.h"
 #include "server/group/warm_up.h"
 
@@ -117,7 +116,6 @@ struct group {
     struct archive *archive; /* NULL: no PostgreSQL is configured */
     struct audit_copy *audit_copy;
     struct draw_copy *draw_copy;
-    struct schema_watch schema_watch;
     struct recalls *recalls;
     struct checkpoint_driver checkpoints;
     struct warm_up warm_up;
@@ -177,7 +175,6 @@ int group_join(struct group *g, struct group_state *state);
  *     withheld_import     the withheld units of an older format, after a raise
  *     audit_copy          new entries of the audit log go to PostgreSQL
  *     draw_copy           so do the sealed lists of draws
- *     schema_watch        whether PostgreSQL has the migrations of the data format
  *     group_turn
  *
  * draining: the node is about to stop; nothing new is begun. */

@@ -13,6 +13,7 @@
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/command/command.h"
+#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister_pace.h"
 
 #define CONNECT_BACKOFF_MIN_MS 100
@@ -428,6 +429,13 @@ bool persist_driver_is_away(const struct persist_driver *d)
 {
     struct persister_status status;
     return d != NULL && persist_driver_get_status(d, 0, &status) && !status.connected;
+}
+
+bool persist_driver_awaits_schema(const struct persist_driver *d)
+{
+    struct persister_status status;
+    return d != nullptr && persist_driver_get_status(d, 0, &status) &&
+           status.schema < SCHEMA_SERVED;
 }
 
 static uint64_t count_rewritten(const struct persist_driver *d, uint64_t since_ms)

@@ -57,6 +57,8 @@ bool persist_driver_get_status(const struct persist_driver *d, size_t server,
                                struct persister_status *status);
 /* Whether the persister reports an outage of the first server. d may be NULL. */
 bool persist_driver_is_away(const struct persist_driver *d);
+/* Whether the persister has not yet found the first server migrated. d may be NULL. */
+bool persist_driver_awaits_schema(const struct persist_driver *d);
 /* Appends a line for people about each shard that lies on none of the servers, with the command that mends it;
  * what it does not know by name is one line together. Nothing while a move goes on as it should. Returns how many
  * such shards there are. */

@@ -108,7 +108,6 @@ void persist_status_fill(struct node *n, Holdfast__PersistStatusResult *m, struc
     m->lag_ms = persist_lag_ms(n);
     m->events_rewritten = persist_driver_rewritten_lately(g->persist);
     m->sinks_suspect = persist_driver_sinks_suspect(g->persist);
-    m->schema_warning = arena_text(arena, str_from(g->schema_watch.seen.why));
     m->n_shards = shards;
     m->shards = arena_alloc(arena, (shards + 1) * sizeof(void *));
     for (uint32_t i = 0; i < shards; i++) {

@@ -41,7 +41,6 @@ static uint32_t find_stalled(struct postgres_reach *r, const struct group *g, ui
 static void begin_probe(struct postgres_reach *r, const struct group *g, uint64_t now_ms)
 {
     struct write_probe_config config = {.servers = g->config.postgres,
-                                        .schema_min = schema_needed(group_format(g)),
                                         .accepts_unused = engine_events_first(g->engine) <= 1};
     memcpy(config.cluster_id, g->config.cluster_id, sizeof config.cluster_id);
     r->probe = write_probe_open(&config, now_ms);

@@ -226,7 +226,7 @@ static int copy_audit_entries(struct roll *roll, size_t backlog)
 
 /* After COMMAND_DRAW_STORED, a list leaves memory with the next log entry. The restored cluster itself copies the lists that it
  * still has. */
-static int copy_draw_lists(struct roll *roll, struct text *warnings)
+static int copy_draw_lists(struct roll *roll)
 {
     const struct engine *e = replay_engine(roll->replay);
     struct engine_stats stats;
@@ -241,10 +241,7 @@ static int copy_draw_lists(struct roll *roll, struct text *warnings)
             return -1;
         }
     }
-    if (round == DRAW_ROUND_NO_TABLE) {
-        text_appendf(warnings, "the entry list of a draw is lost, because the database's schema is "
-                               "too old to store it\n");
-    } else if (round == DRAW_ROUND_FAILED) {
+    if (round == DRAW_ROUND_FAILED) {
         return backup_fail(roll->error, "PostgreSQL does not accept the entry list of a draw: %s",
                            draw_writer_error(roll->draws));
     }
@@ -253,7 +250,7 @@ static int copy_draw_lists(struct roll *roll, struct text *warnings)
 
 /* ---- the whole run ---- */
 
-static int write_all(struct roll *roll, uint64_t index, struct text *warnings)
+static int write_all(struct roll *roll, uint64_t index)
 {
     size_t servers = roll->database->servers->count;
     enum replay_status status = REPLAY_APPLIED;
@@ -263,8 +260,7 @@ static int write_all(struct roll *roll, uint64_t index, struct text *warnings)
                 return -1;
             }
         }
-        if (copy_audit_entries(roll, AUDIT_BACKLOG_MAX) < 0 ||
-            copy_draw_lists(roll, warnings) < 0) {
+        if (copy_audit_entries(roll, AUDIT_BACKLOG_MAX) < 0 || copy_draw_lists(roll) < 0) {
             return -1;
         }
         status = replay_step(roll->replay, (struct replay_target){index, INT64_MAX}, roll->error);
@@ -302,7 +298,7 @@ int replay_database_run(const struct backup_folder *folder, uint64_t index,
     for (size_t i = 0; i < database->servers->count && result == 0; i++) {
         result = start_feed(roll, i);
     }
-    result = result < 0 ? result : write_all(roll, index, warnings);
+    result = result < 0 ? result : write_all(roll, index);
     for (size_t i = 0; i < database->servers->count; i++) {
         if (roll->feeds[i].persister != NULL) {
             persister_destroy(roll->feeds[i].persister, NULL, NULL);

@@ -107,7 +107,7 @@ static bool make_order(struct reader *r, struct events *m, struct event_view *e,
         make_total(r, e);
     }
     if (e->kind != EVENT_PAYMENT_REJECTED) {
-        known->total = e->has_extras || o->payment_pending || o->exchanges_closed;
+        known->total = e->has_extras || o->payment_pending;
     }
     return true;
 }

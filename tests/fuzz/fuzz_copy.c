@@ -385,7 +385,7 @@ static void check_payload(const struct persister_event *e)
     text_close(&t);
 }
 
-/* With SCHEMA_BATCHES, one statement replaces those for single orders. */
+/* With has_batches, one statement replaces those for single orders. */
 static void check_batches(const struct events *m)
 {
     size_t calls[CALLS] = {0};

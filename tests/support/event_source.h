@@ -12,7 +12,6 @@ struct event_source {
     struct source_event *events;
     struct source_order *orders;
     size_t orders_count;
-    uint64_t before_migration; /* so many events were written to an older schema */
 };
 
 struct source_order {

@@ -342,7 +342,7 @@ static void check_outbox(PGconn *c, const struct event_source *s, uint64_t count
         json_t *expected = expected_payload(&v);
         assert_non_null(there);
         bool is_refund = v.kind == EVENT_ORDER_REFUNDED || v.kind == EVENT_ORDER_PARTIALLY_REFUNDED;
-        if (is_refund && (uint64_t)i >= s->before_migration) {
+        if (is_refund) {
             json_object_set(expected, "payment", json_object_get(payments, id));
         } else if (v.kind == EVENT_ORDER_PAID || v.kind == EVENT_ORDER_REFUND_DUE) {
             json_object_set(payments, id, json_object_get(expected, "payment"));

@@ -110,7 +110,7 @@ void audit_copy_tick(struct audit_copy *c, uint64_t now_ms)
         c->progress_ms = now_ms;
     }
     c->is_advancing = now_ms < c->patient_ms;
-    if (ready && !c->group->doubts_database &&
+    if (ready && !c->group->doubts_database && !persist_driver_awaits_schema(c->group->persist) &&
         (now_ms >= c->next_ms || waiting >= ARRAY_COUNT(entries))) {
         size_t count = engine_read_audit_log_after(e, copied, entries, ARRAY_COUNT(entries));
         audit_writer_put(c->writer, entries, count, now_ms);

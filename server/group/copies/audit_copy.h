@@ -4,7 +4,7 @@
  * What it owns: whose turn it is, and when. What it refuses: to keep an account of what was copied: PostgreSQL knows
  * (storage/postgres/writer/audit_writer.h).
  *
- * Without PostgreSQL, and before format 4, it does nothing. */
+ * Without PostgreSQL it does nothing, and it copies nothing until the database is migrated. */
 #ifndef SERVER_GROUP_AUDIT_COPY_H
 #define SERVER_GROUP_AUDIT_COPY_H
 

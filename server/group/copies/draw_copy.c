@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "engine/state/status.h"
 #include "proto/command/command.h"
-#include "proto/format_rules.h"
 #include "server/group/persist_driver.h"
 #include "storage/postgres/writer/draw_writer.h"
 
@@ -61,8 +60,7 @@ bool draw_copy_write_stuck(const struct draw_copy *c, uint64_t now_ms, struct te
 static void note_failure(struct draw_copy *c, uint64_t now_ms)
 {
     log_repeated(&c->trouble, LOG_LEVEL_WARN,
-                 NOT_COPIED
-                 ": %s. If a table or a privilege is missing, run holdfastctl migrate up",
+                 NOT_COPIED ": %s. If a privilege is missing, holdfastctl migrate up grants it",
                  draw_writer_error(c->writer));
     if (persist_driver_is_away(c->group->persist)) {
         c->failing_since_ms = 0;
@@ -77,7 +75,8 @@ void draw_copy_tick(struct draw_copy *c, uint64_t now_ms)
     if (c->writer == NULL) {
         return;
     }
-    if (g->role != REPLICA_LEADER || !g->ready || !engine_has_database(g->engine)) {
+    if (g->role != REPLICA_LEADER || !g->ready || !engine_has_database(g->engine) ||
+        persist_driver_awaits_schema(g->persist)) {
         draw_writer_rest(c->writer);
         c->failing_since_ms = 0;
         return;
@@ -90,8 +89,7 @@ void draw_copy_tick(struct draw_copy *c, uint64_t now_ms)
         return;
     }
     c->next_ms = now_ms + (round == DRAW_ROUND_DONE ? DRAW_COPY_MS : DRAW_COPY_RETRY_MS);
-    bool needs_table = format_has_rule(group_format(g), RULE_DRAW_LIST_IS_STORED);
-    if (round == DRAW_ROUND_FAILED || (round == DRAW_ROUND_NO_TABLE && needs_table)) {
+    if (round == DRAW_ROUND_FAILED) {
         note_failure(c, now_ms);
     } else {
         log_repeated_over(&c->trouble, "the entry lists of draws are being copied again");

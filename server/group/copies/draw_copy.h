@@ -5,8 +5,7 @@
  * finds its list stored, it proposes COMMAND_DRAW_STORED, which lets the entries leave memory. The next round repeats a proposal
  * that was lost.
  *
- * Failure modes: a failed round is logged and retried. Before format 7, the entries do not wait for the copy, and a schema
- * without the table is no error. */
+ * Failure modes: a failed round is logged and retried. No round begins until the database is migrated. */
 #ifndef SERVER_GROUP_DRAW_COPY_H
 #define SERVER_GROUP_DRAW_COPY_H
 

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "storage/postgres/connection/persister_lane.h"
+#include "storage/postgres/schema/schema_version.h"
 
 /* Each address has CONNECT_TIMEOUT_MS. This limit also covers name resolution and the query. */
 #define TIMEOUT_MS 20000
@@ -60,7 +61,7 @@ static bool tick_server(struct write_probe *p, size_t server, uint64_t now_ms)
 static bool has_passed(const struct write_probe_config *config, const struct lane *lane)
 {
     if (lane->state != LANE_IDLE || lane->sqlstate[0] != '\0' ||
-        strtoul(lane_value(lane, 0, 0), NULL, 10) < config->schema_min) {
+        strtoul(lane_value(lane, 0, 0), NULL, 10) < SCHEMA_SERVED) {
         return false;
     }
     char own[2 * sizeof config->cluster_id + 1];

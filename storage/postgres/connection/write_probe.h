@@ -13,7 +13,6 @@
 struct write_probe_config {
     const struct postgres_servers *servers; /* borrowed */
     uint8_t cluster_id[16];
-    uint32_t schema_min;
     bool accepts_unused; /* a database that belongs to no cluster yet */
 };
 

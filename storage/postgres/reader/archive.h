@@ -124,8 +124,8 @@ int archive_create(const struct archive_config *config, struct archive **archive
 /* How much is read of a refunded order. Each level includes those before it. */
 enum archive_detail {
     DETAIL_PLAIN,
-    DETAIL_CONSUMED, /* line_view.consumed; needs the schema of format 5 */
-    DETAIL_SHELF,    /* consumed_shipped and written_off_event; needs the schema of format 9 */
+    DETAIL_CONSUMED, /* line_view.consumed */
+    DETAIL_SHELF,    /* consumed_shipped and written_off_event */
 };
 
 /* Asks for one order. persisted: the database has all events of the order's shard up to this

@@ -21,10 +21,7 @@ enum column {
     COLUMN_ENTRY
 };
 
-/* Not every schema has the column. */
-#define PAID_WITH_SQL                                                                              \
-    "SELECT to_jsonb(o) ->> 'paid_with' FROM holdfast.orders o WHERE id = $order AND shard = "     \
-    "$shard"
+#define PAID_WITH_SQL "SELECT paid_with FROM holdfast.orders WHERE id = $order AND shard = $shard"
 
 /* The condition of the index stock_changes_held_back. */
 #define HELD_BACK_SQL "reason LIKE '%" HELD_BACK_AT "%' OR reason LIKE '" HELD_BACK_RELEASE "%'"
@@ -79,29 +76,25 @@ static const struct list {
                       " FROM holdfast.sale_changes WHERE sale_id = $of AND sequence < $before"
                       " ORDER BY sequence DESC LIMIT $limit",
                       "sequence DESC", "1"},
-    /* Not every schema has payments.refunded_amount and refunds.goodwill. */
     [HISTORY_MONEY] = {&holdfast__money__descriptor,
                        "SELECT sequence, false AS is_refund, amount, currency, reason,"
                        " (extract(epoch FROM received_at) * 1000)::bigint AS time_ms,"
                        " (extract(epoch FROM paid_at) * 1000)::bigint AS paid_ms,"
                        " (extract(epoch FROM returned_at) * 1000)::bigint AS returned_ms,"
-                       " to_jsonb(p) ->> 'refunded_amount' AS refunded_amount,"
-                       " payment_id AS payment, outcome, returned_by AS by,"
-                       " false AS restocked, '' AS units, '' AS goodwill"
-                       " FROM holdfast.payments p WHERE order_id = $order AND shard = $shard"
+                       " refunded_amount, payment_id AS payment, outcome, returned_by AS by,"
+                       " false AS restocked, '' AS units, NULL AS goodwill"
+                       " FROM holdfast.payments WHERE order_id = $order AND shard = $shard"
                        " UNION ALL SELECT sequence, true, amount, currency, reason,"
-                       " (extract(epoch FROM refunded_at) * 1000)::bigint, 0, 0, '', '', '',"
-                       " refunded_by, restocked, units::text, to_jsonb(r) ->> 'goodwill'"
-                       " FROM holdfast.refunds r WHERE order_id = $order AND shard = $shard",
+                       " (extract(epoch FROM refunded_at) * 1000)::bigint, 0, 0, 0, '', '',"
+                       " refunded_by, restocked, units::text, goodwill"
+                       " FROM holdfast.refunds WHERE order_id = $order AND shard = $shard",
                        "sequence DESC",
                        "SELECT count(*) FROM holdfast.orders WHERE id = $order AND shard = $shard"},
-    /* Not every schema has the column receiver. */
     [HISTORY_SINKS] = {&holdfast__sink__descriptor,
                        "SELECT sink AS name, kind, trouble, enabled, trouble_ms AS away_ms,"
                        " trouble_ms IS NOT NULL AS away, lag_ms, retry, waiting, dead,"
-                       " coalesce(events, numbers_behind / $shards) AS pending,"
-                       " to_jsonb(s) ->> 'receiver' AS receiver"
-                       " FROM holdfast.sink_status() s",
+                       " coalesce(events, numbers_behind / $shards) AS pending, receiver"
+                       " FROM holdfast.sink_status()",
                        "name", "1"},
     [HISTORY_AUDIT] =
         {&holdfast__audit_entry__descriptor,

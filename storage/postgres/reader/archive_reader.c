@@ -18,6 +18,7 @@
 #include "storage/postgres/connection/connect.h"
 #include "storage/postgres/reader/archive_history.h"
 #include "storage/postgres/reader/archive_rows.h"
+#include "storage/postgres/schema/schema_version.h"
 
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 1000
@@ -260,38 +261,6 @@ static void go_away(struct archive_reader *r, const char *reason)
     r->retry_at_ms = clock_monotonic_ms() + r->backoff_ms;
 }
 
-static void connect_now(struct archive_reader *r)
-{
-    char error[CONNECT_ERROR_SIZE];
-    const struct connect_config config = {
-        .url = r->url, .application_name = "holdfast archive", .purpose = CONNECT_READ};
-    struct connect_job *job = connect_start(&config);
-    if (job == NULL) {
-        go_away(r, "no thread or file descriptor is available to connect to PostgreSQL");
-        return;
-    }
-    while (!connect_finish(job, &r->conn, error)) {
-        if (is_stopping(r)) {
-            connect_cancel(job);
-            return;
-        }
-        (void)sleep_until(r, connect_fd(job), POLLIN, UINT64_MAX);
-    }
-    if (r->conn != NULL && PQsetnonblocking(r->conn, 1) != 0) {
-        str_copy(error, sizeof error, str_from(PQerrorMessage(r->conn)));
-        disconnect(r);
-    }
-    if (r->conn == NULL) {
-        go_away(r, error);
-        return;
-    }
-    if (r->away) {
-        log_info("archived orders can be read again");
-    }
-    set_away(r, false);
-    r->backoff_ms = 0;
-}
-
 /* Reads all results of a query, and returns the one with rows or an error; NULL: the connection is
  * of no use any more, or the thread is to stop. */
 static PGresult *read_result(struct archive_reader *r, uint64_t deadline_ms)
@@ -319,6 +288,72 @@ static PGresult *read_result(struct archive_reader *r, uint64_t deadline_ms)
     return PQstatus(r->conn) == CONNECTION_OK ? kept : (PQclear(kept), NULL);
 }
 
+static void describe_error(const PGresult *result, char *reason, size_t size)
+{
+    const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+    const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+    if (sqlstate != NULL && strcmp(sqlstate, "42P01") == 0) { /* undefined_table */
+        snprintf(reason, size, SCHEMA_NOT_MIGRATED);
+    } else if (sqlstate != NULL && strcmp(sqlstate, "57014") == 0) { /* query_canceled */
+        snprintf(reason, size, "PostgreSQL is too slow");
+    } else {
+        snprintf(reason, size, "PostgreSQL: %s", message != NULL ? message : "no answer");
+    }
+}
+
+/* Returns whether the database of a new connection is migrated. Otherwise it fills in the error. */
+static bool check_schema(struct archive_reader *r, char error[static CONNECT_ERROR_SIZE])
+{
+    PGresult *result = PQsendQuery(r->conn, SCHEMA_VERSION_SQL) == 1
+                           ? read_result(r, clock_monotonic_ms() + ARCHIVE_TIMEOUT_MS)
+                           : nullptr;
+    bool has_version = PQresultStatus(result) == PGRES_TUPLES_OK;
+    bool is_migrated =
+        has_version && strtoul(PQgetvalue(result, 0, 0), nullptr, 10) >= SCHEMA_SERVED;
+    if (!has_version) {
+        describe_error(result, error, CONNECT_ERROR_SIZE);
+    } else if (!is_migrated) {
+        snprintf(error, CONNECT_ERROR_SIZE, SCHEMA_NOT_MIGRATED);
+    }
+    PQclear(result);
+    return is_migrated;
+}
+
+static void connect_now(struct archive_reader *r)
+{
+    char error[CONNECT_ERROR_SIZE];
+    const struct connect_config config = {
+        .url = r->url, .application_name = "holdfast archive", .purpose = CONNECT_READ};
+    struct connect_job *job = connect_start(&config);
+    if (job == NULL) {
+        go_away(r, "no thread or file descriptor is available to connect to PostgreSQL");
+        return;
+    }
+    while (!connect_finish(job, &r->conn, error)) {
+        if (is_stopping(r)) {
+            connect_cancel(job);
+            return;
+        }
+        (void)sleep_until(r, connect_fd(job), POLLIN, UINT64_MAX);
+    }
+    if (r->conn != NULL && PQsetnonblocking(r->conn, 1) != 0) {
+        str_copy(error, sizeof error, str_from(PQerrorMessage(r->conn)));
+        disconnect(r);
+    }
+    if (r->conn != NULL && !check_schema(r, error)) {
+        disconnect(r);
+    }
+    if (r->conn == NULL) {
+        go_away(r, error);
+        return;
+    }
+    if (r->away) {
+        log_info("archived orders can be read again");
+    }
+    set_away(r, false);
+    r->backoff_ms = 0;
+}
+
 static struct archive_answer *answer_of(const struct archive_reader *r,
                                         const struct archive_request *request,
                                         const PGresult *result, int row)
@@ -327,24 +362,7 @@ static struct archive_answer *answer_of(const struct archive_reader *r,
     if (PQresultStatus(result) == PGRES_TUPLES_OK) {
         return archive_read_rows(&request->question, r->cluster_id, result, row);
     }
-    const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-    if (sqlstate != NULL && strcmp(sqlstate, "42P01") == 0) { /* undefined_table */
-        if (request->question.history.is_table_optional) {
-            struct archive_answer *absent = archive_answer_entries(0);
-            absent->outcome = ARCHIVE_ABSENT;
-            return absent;
-        }
-        return archive_answer_away(
-            "the database has no holdfast tables: run holdfastctl migrate up");
-    } else if (sqlstate != NULL && (strcmp(sqlstate, "42703") == 0 ||  /* undefined_column */
-                                    strcmp(sqlstate, "42883") == 0)) { /* undefined_function */
-        return archive_answer_away(
-            "the database's tables are from an older release: run holdfastctl migrate up");
-    } else if (sqlstate != NULL && strcmp(sqlstate, "57014") == 0) { /* query_canceled */
-        return archive_answer_away("PostgreSQL is too slow");
-    }
-    snprintf(reason, sizeof reason, "PostgreSQL: %s", message != NULL ? message : "no answer");
+    describe_error(result, reason, sizeof reason);
     return archive_answer_away(reason);
 }
 

@@ -1,7 +1,7 @@
 /* archive_reader: the thread that asks PostgreSQL, and its queue. See archive.h.
  *
- * It connects when there is something to ask. After a connection failed it is "away": what is asked
- * is refused at once, and it goes on trying, so that it is there again soon after the database. A
+ * It connects when there is something to ask. After a connection failed, or found the database not migrated, it is "away": what is
+ * asked is refused at once, and it goes on trying, so that it is there again soon after the database. A
  * connection that breaks under a question is opened again, and the question asked once more.
  *
  * When many single orders wait, as when a day's orders are shipped, one query reads them together. Searches by SKU or

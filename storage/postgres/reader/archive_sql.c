@@ -46,27 +46,19 @@
     "(SELECT outcome FROM holdfast.payments WHERE order_id = o.id AND shard = %s"                  \
     " AND outcome IN ('paid', 'refund_due') ORDER BY sequence DESC LIMIT 1)"
 
-/* Unless the schema is known to have all columns, the fields come from the rows as JSON, in which what an older schema lacks is
- * just not there. That doubles the cost of an order. These follow the joins of the orders and of the order lines. OFFSET 0: once
- * for each row. */
-#define FIELDS_SQL      " LEFT JOIN LATERAL (SELECT to_jsonb(o) AS fields OFFSET 0) x ON true"
-#define LINE_FIELDS_SQL " LEFT JOIN LATERAL (SELECT to_jsonb(l) AS fields OFFSET 0) j ON true"
-
-/* One order line of COLUMN_LINES. */
-static void put_line(bool has_all_columns, const char *consumed, struct text *sql)
+/* One order line of COLUMN_LINES. The arguments are SQL expressions. */
+static void put_line(const char *consumed, const char *consumed_shipped, struct text *sql)
 {
-    text_appendf(sql, "concat(l.quantity, ',', l.unit_price, ',', %s, ',', %s, ',', %s, ',', %s,",
-                 has_all_columns ? "l.refunded" : "j.fields ->> 'refunded'",
-                 has_all_columns ? "l.shipped" : "j.fields ->> 'shipped'", consumed,
-                 has_all_columns ? "h.units ->> l.sku" : "0");
-    text_appendf(sql, " ',', l.sku, chr(10))");
+    text_appendf(sql,
+                 "concat(l.quantity, ',', l.unit_price, ',', l.refunded, ',', l.shipped, ',', %s,"
+                 " ',', %s, ',', l.sku, chr(10))",
+                 consumed, consumed_shipped);
 }
 
-/* The columns from COLUMN_EXTRAS on. */
-static void put_fields(bool has_all_columns, struct text *sql)
+/* The columns from COLUMN_EXTRAS on, of the order `o`. */
+static void put_fields(struct text *sql)
 {
-    text_appendf(sql, ", %s, getdatabaseencoding()",
-                 has_all_columns ? EXTRAS_SQL("o.extras") : EXTRAS_SQL("x.fields -> 'extras'"));
+    text_appendf(sql, ", " EXTRAS_SQL("o.extras") ", getdatabaseencoding()");
     for (size_t i = 1; i < record_order.count; i++) {
         const struct record_field *f = &record_order.fields[i];
         if (!archive_has_column(f)) {
@@ -75,7 +67,7 @@ static void put_fields(bool has_all_columns, struct text *sql)
         if ((f->how & SHOW_KINDS) == SHOW_TIME) {
             text_appendf(sql, ", (date_part('epoch', o.%s) * 1000)::bigint", f->json);
         } else {
-            text_appendf(sql, has_all_columns ? ", o.%s" : ", x.fields ->> '%s'", f->json);
+            text_appendf(sql, ", o.%s", f->json);
         }
     }
     text_appendf(sql, ", pg_backend_pid() AS pid");
@@ -90,22 +82,22 @@ static void put_order_query(const struct archive_question *q, const char *id, co
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %s), 1, 0, 0, 0,"
                  " o.id, %s, p.payment_id, (SELECT string_agg(",
                  shard, q->with_shelf ? WRITE_OFF_EVENT_SQL : "0");
-    put_line(q->with_shelf, q->with_consumed ? "c.units ->> l.sku" : "0", sql);
+    put_line(q->with_consumed ? "c.units ->> l.sku" : "0",
+             q->with_shelf ? "h.units ->> l.sku" : "0", sql);
     text_appendf(sql,
-                 ", '' ORDER BY l.line) FROM holdfast.order_lines l%s"
+                 ", '' ORDER BY l.line) FROM holdfast.order_lines l"
                  " WHERE l.order_id = %s AND l.shard = %s)",
-                 q->with_shelf ? "" : LINE_FIELDS_SQL, id, shard);
-    put_fields(q->with_shelf, sql);
+                 id, shard);
+    put_fields(sql);
     text_appendf(sql,
                  " FROM (SELECT 1) AS always"
                  " LEFT JOIN (SELECT * FROM holdfast.orders WHERE id = %s AND shard = %s) o"
-                 " ON true%s"
+                 " ON true"
                  " LEFT JOIN (SELECT payment_id, outcome FROM holdfast.payments WHERE order_id = %s"
                  " AND shard = %s AND outcome IN ('paid', 'refund_due')"
                  " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
                  " ON true%s%s",
-                 id, shard, q->with_shelf ? "" : FIELDS_SQL, id, shard,
-                 q->with_consumed ? CONSUMED_SQL("p.outcome") : "",
+                 id, shard, id, shard, q->with_consumed ? CONSUMED_SQL("p.outcome") : "",
                  q->with_shelf ? CONSUMED_SHIPPED_SQL : "");
 }
 
@@ -263,13 +255,11 @@ static void put_page_orders(const struct archive_question *q, struct text *sql)
     text_appendf(sql, " ORDER BY id DESC LIMIT %u", q->limit);
 }
 
-/* The order lines of a page, and one more if it must end early. Only the first of an order has the order's fields, so that a
- * long cart costs little more than its order lines. */
+/* The order lines of a page, and one more if it must end early. */
 static void put_page_rows(const struct archive_question *q, struct text *sql)
 {
     const struct order_filter *f = &q->filter;
-    text_appendf(sql, "SELECT o.*, y.*, CASE WHEN y.line = 1 THEN to_jsonb(o) END AS fields"
-                      " FROM (SELECT * FROM page ORDER BY id DESC) o");
+    text_appendf(sql, "SELECT o.*, y.* FROM (SELECT * FROM page ORDER BY id DESC) o");
     /* A user's orders are in one shard. Given its number, PostgreSQL plans for that partition alone. */
     char shard[16] = "o.shard";
     if (f->user.len > 0) {
@@ -286,8 +276,7 @@ static void put_page_rows(const struct archive_question *q, struct text *sql)
                  ORDER_PAGE_LINES_MAX + 1);
 }
 
-/* COLUMN_PAID_ORDER. Each OFFSET 0 makes the search begin at the index of payment IDs, so a new payment reads no order.
- * An older schema has no paid_with. */
+/* COLUMN_PAID_ORDER. Each OFFSET 0 makes the search begin at the index of payment IDs, so a new payment reads no order. */
 static void put_paid_order(const struct archive_question *q, struct text *sql)
 {
     text_appendf(sql, " (SELECT max(p.order_id) FROM (SELECT order_id FROM holdfast.payments"
@@ -297,7 +286,7 @@ static void put_paid_order(const struct archive_question *q, struct text *sql)
                  " OFFSET 0) p WHERE EXISTS (SELECT FROM holdfast.orders r WHERE r.reference = ");
     sql_put_literal(sql, q->filter.reference);
     text_appendf(sql, " AND r.id >= p.order_id"
-                      " AND p.order_id IN (r.id, (to_jsonb(r) ->> 'paid_with')::bigint)"
+                      " AND p.order_id IN (r.id, r.paid_with)"
                       " OFFSET 0))");
 }
 
@@ -340,13 +329,14 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
     } else {
         text_appendf(sql, " 0");
     }
-    text_appendf(sql, ", o.id, 0, NULL, ");
-    put_line(false, "o.consumed", sql);
-    put_fields(false, sql);
+    text_appendf(sql, ", r.id, 0, NULL, ");
+    put_line("r.consumed", "0", sql);
+    put_fields(sql);
     text_appendf(sql, " FROM (SELECT 1) AS always LEFT JOIN (");
     put_page_rows(q, sql);
-    text_appendf(sql, ") o ON true, LATERAL (SELECT o.fields) x, LATERAL (SELECT (o.order_line).*) "
-                      "l" LINE_FIELDS_SQL " ORDER BY o.id DESC, l.line");
+    /* Only the first row of an order has its fields, so that a long cart costs little more than its order lines. */
+    text_appendf(sql, ") r ON true LEFT JOIN LATERAL (SELECT r.* WHERE r.line = 1) o ON true,"
+                      " LATERAL (SELECT (r.order_line).*) l ORDER BY r.id DESC, l.line");
 }
 
 /* A page or a batch has few orders: each one's lines by index, also before PostgreSQL has statistics. */

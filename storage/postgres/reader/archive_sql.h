@@ -26,7 +26,7 @@
 
 struct archive_question {
     uint64_t id;        /* 0: a list */
-    bool with_consumed; /* line_view.consumed, which not every schema can tell */
+    bool with_consumed; /* line_view.consumed */
     bool with_shelf;    /* of one order, with with_consumed: see DETAIL_SHELF */
     struct order_filter filter;
     uint32_t limit;

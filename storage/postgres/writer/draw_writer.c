@@ -65,10 +65,9 @@ const char *draw_writer_error(const struct draw_writer *w)
 
 static enum draw_round fail(struct draw_writer *w, const char *error)
 {
-    bool lacks_table = strcmp(w->lane.sqlstate, "42P01") == 0; /* undefined_table */
     (void)str_copy(w->error, sizeof w->error, (struct str){error, (uint32_t)strcspn(error, "\n")});
     draw_writer_rest(w);
-    return lacks_table ? DRAW_ROUND_NO_TABLE : DRAW_ROUND_FAILED;
+    return DRAW_ROUND_FAILED;
 }
 
 /* Sends the next page of the list. The first page is empty, and only asks where to continue. */

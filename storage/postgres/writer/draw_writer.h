@@ -13,7 +13,6 @@
 enum draw_round {
     DRAW_ROUND_RUNNING,
     DRAW_ROUND_DONE,
-    DRAW_ROUND_NO_TABLE, /* the schema is older than version 34 */
     DRAW_ROUND_FAILED,
 };
 

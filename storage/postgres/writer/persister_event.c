@@ -84,13 +84,6 @@ static void keep_extras(char **at, const struct extras *extras, union persister_
 
 static const union persister_value no_values[ORDER_FIELD_COUNT];
 
-static void need_column(struct persister_event *to, int field)
-{
-    if (to->migration < order_field_rules[field].migration) {
-        to->migration = order_field_rules[field].migration;
-    }
-}
-
 static void keep_fields(char **at, const struct order_view *o, struct persister_event *to)
 {
     for (int i = 0; i < ORDER_TEXT_COUNT; i++) {
@@ -102,7 +95,6 @@ static void keep_fields(char **at, const struct order_view *o, struct persister_
             continue;
         }
         const void *member = (const char *)o + order_field_rules[i].view_at;
-        need_column(to, i);
         switch (order_field_rules[i].kind) {
         case ORDER_KIND_FLAG:
         case ORDER_KIND_BOOLEAN:
@@ -149,9 +141,6 @@ static void keep_order(char **at, const struct event_view *e, struct persister_e
     to->fields = order_fields_set_in(o);
     if (to->fields != 0) {
         keep_fields(at, o, to);
-    }
-    if (e->has_extras) { /* the last one may have been removed, and the row must follow */
-        need_column(to, ORDER_FIELD_EXTRAS);
     }
 }
 

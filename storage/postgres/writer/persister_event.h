@@ -66,8 +66,7 @@ struct persister_event {
     /* As in struct event_view. Empty where there is none. */
     struct str sale, user, payment, reason, by, note, unreadable;
     const struct persister_line *lines;
-    uint32_t fields;    /* the optional fields of the order that are set: order_fields.h */
-    uint32_t migration; /* the newest that these need, or those that it had before; 0: none */
+    uint32_t fields; /* the optional fields of the order that are set: order_fields.h */
     const union persister_value *values;        /* by enum order_field; zero if it is not set */
     const struct stock_change_view *stock;      /* NULL: it is not about stock */
     const struct sale_change_view *sale_change; /* NULL: no sale was changed */

@@ -44,7 +44,7 @@ static void put_lines(struct text *sql, const struct persister_event *e)
     }
 }
 
-/* The optional fields. The schema has columns for them, or there would be no such order. */
+/* The optional fields. */
 static void put_fields(struct text *sql, const struct persister_event *e)
 {
     if (e->fields == 0) {

@@ -13,7 +13,6 @@
 #include "engine/views.h"
 #include "proto/record/order_id.h"
 #include "storage/postgres/connection/sql_literal.h"
-#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/persister_merge.h"
@@ -32,7 +31,7 @@ static const char *const copy_sql[COPY_COUNT] = {
         "FROM STDIN (FORMAT binary)",
     [COPY_PAYMENTS] =
         "COPY holdfast.payments (sequence, shard, order_id, amount, log_index, received_at, "
-        "currency, outcome, payment_id, reason) FROM STDIN (FORMAT binary)",
+        "currency, outcome, payment_id, reason, event_id, paid_at) FROM STDIN (FORMAT binary)",
     [COPY_STOCK_CHANGES] =
         "COPY holdfast.stock_changes (sku, sequence, shard, kind, change, received, available, "
         "reserved, sold, missing, order_id, log_index, changed_at, changed_by, reason) "
@@ -41,12 +40,8 @@ static const char *const copy_sql[COPY_COUNT] = {
         "COPY holdfast.outbox (id, aggregatetype, aggregateid, type, payload, shard, log_index, "
         "sequence, created_at) FROM STDIN (FORMAT binary)",
 };
-/* The same with more columns, which few rows need, and not every schema has. */
-static const char *const copy_described_sql =
-    "COPY holdfast.payments (sequence, shard, order_id, amount, log_index, received_at, "
-    "currency, outcome, payment_id, reason, event_id, paid_at) FROM STDIN (FORMAT binary)";
-#define CHANGE_ORDERS_SQL                                                                          \
-    "SELECT holdfast.change_orders($1, $2, $3::holdfast.order_status[], $4, $5, $6, $7, $8"
+const char *const persister_change_orders_sql =
+    "SELECT holdfast.change_orders($1, $2, $3::holdfast.order_status[], $4, $5, $6, $7, $8, $9)";
 const char *const persister_put_eligibilities_sql =
     "SELECT holdfast.put_eligibilities($1, $2, $3, $4, $5, $6, $7)";
 
@@ -256,11 +251,6 @@ static char *field_order_or_null(char *at, uint64_t order)
     return order != 0 ? field_i64(at, order) : field_null(at);
 }
 
-static void need_migration(struct persister_rows *r, uint32_t migration)
-{
-    r->migration = migration > r->migration ? migration : r->migration;
-}
-
 static void put_extras(struct text *t, const union persister_value *extras)
 {
     size_t start = t->len;
@@ -342,10 +332,10 @@ static void put_lines(struct text *t, const struct persister_event *p)
     }
 }
 
-static void put_payment(struct text *t, const struct persister_event *e, bool described)
+static void put_payment(struct text *t, const struct persister_event *e)
 {
     char *at = text_reserve(t, 176 + texts_size(e) + 3 * (size_t)e->note.len);
-    at = put_u16(at, described ? 12 : 10);
+    at = put_u16(at, 12);
     at = field_i64(at, e->sequence);
     at = field_i32(at, e->shard);
     at = field_order_or_null(at, e->order);
@@ -356,10 +346,8 @@ static void put_payment(struct text *t, const struct persister_event *e, bool de
     at = field_str(at, outcome_name(e));
     at = field_str(at, e->payment);
     at = field_text_or_null(at, e->reason);
-    if (described) {
-        at = field_text_or_null(at, e->note);
-        at = e->paid_ms != 0 ? field_time(at, e->paid_ms) : field_null(at);
-    }
+    at = field_text_or_null(at, e->note);
+    at = e->paid_ms != 0 ? field_time(at, e->paid_ms) : field_null(at);
     grow_to(t, at);
 }
 
@@ -455,10 +443,9 @@ static void put_outbox(struct text *t, const uint8_t cluster_id[16],
     grow_to(t, field_time(at, e->time_ms));
 }
 
-/* Parameters of persister_rows_change_sql. The third has no binary form: an enum's type is only
+/* Parameters of persister_change_orders_sql. The third has no binary form: an enum's type is only
  * known to the database. */
-static void put_changes(struct persister_parameters *p, const struct persister_merge *m,
-                        bool with_closed)
+static void put_changes(struct persister_parameters *p, const struct persister_merge *m)
 {
     static const uint32_t types[] = {OID_INT8_ARRAY, OID_INT4_ARRAY,        0,
                                      OID_INT8_ARRAY, OID_TIMESTAMPTZ_ARRAY, OID_INT8_ARRAY,
@@ -467,7 +454,7 @@ static void put_changes(struct persister_parameters *p, const struct persister_m
                                         OID_INT8, OID_BOOL, OID_TEXT, OID_BOOL};
     struct text *v = p->values;
     p->count = 0;
-    p->parameters = (int)ARRAY_COUNT(types) - (with_closed ? 0 : 1);
+    p->parameters = ARRAY_COUNT(types);
     for (int i = 0; i < p->parameters; i++) {
         array_begin(p, i, types[i]);
     }
@@ -495,9 +482,9 @@ static void put_changes(struct persister_parameters *p, const struct persister_m
         } else {
             append_null(&v[7]);
         }
-        if (with_closed && order_fields_have(x->last->fields, ORDER_FIELD_EXCHANGES_CLOSED)) {
+        if (order_fields_have(x->last->fields, ORDER_FIELD_EXCHANGES_CLOSED)) {
             append_bool(&v[8], true);
-        } else if (with_closed) {
+        } else {
             append_null(&v[8]);
         }
     }
@@ -534,7 +521,7 @@ static void put_eligibilities(struct persister_parameters *p, const struct persi
     }
 }
 
-/* For schemas before SCHEMA_BATCHES, and for very many shards. */
+/* Without has_batches, each refund is a statement of its own. */
 static void put_refund(struct persister_rows *r, const struct merged *m)
 {
     const struct persister_event *e = m->gave_back;
@@ -547,27 +534,18 @@ static void put_refund(struct persister_rows *r, const struct merged *m)
         text_appendf(&r->refunds, "%s%u", i > 0 ? "," : "", e->lines[i].refunded);
     }
     text_appendf(&r->refunds, "}');");
-    if (m->last->status != ORDER_REFUNDED) {
-        need_migration(r, SCHEMA_REFUNDS);
-    }
 }
 
-/* What the row of a payment has no column for in every schema, and the end of a payment that was to
- * be returned. */
+/* What few payments need beyond their row, and the end of a payment that was to be returned. */
 static void put_payment_more(struct persister_rows *r, const struct persister_event *e)
 {
     bool returned = e->kind == EVENT_PAYMENT_RETURNED;
     if (e->kind == EVENT_PAYMENT_PARTIALLY_RETURNED) {
-        need_migration(r, SCHEMA_PAYMENT_PARTS);
         text_appendf(&r->later, "SELECT holdfast.return_part(%" PRIu64 ", %u);", e->sequence,
                      e->shard);
         return;
     }
-    if (event_is_about_payment(e->kind)) {
-        need_migration(r, SCHEMA_PAYMENTS);
-    }
     if (!returned && (e->unreadable.len > 0 || e->review != REVIEW_NONE)) {
-        need_migration(r, e->review != REVIEW_NONE ? SCHEMA_REVIEW : SCHEMA_UNREADABLE);
         text_appendf(&r->later, "SELECT holdfast.keep_unreadable(%" PRIu64 ", %u);", e->sequence,
                      e->shard);
     }
@@ -579,33 +557,18 @@ static void put_payment_more(struct persister_rows *r, const struct persister_ev
     }
 }
 
-/* Some report tells more than every schema has columns for. */
-static bool any_described(const struct persister_event *const *events, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        const struct persister_event *e = events[i];
-        if (persister_event_has_payment(e) && (e->paid_ms != 0 || e->note.len > 0)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Updates an existing row with the optional fields from before migration 32, each by the function that came with its column.
- * persister_totals.h writes all later ones, and from SCHEMA_BATCHES on also these. */
+/* Without has_batches, the deadline, texts and successor of each existing row are statements of their own. */
 static void put_details(struct persister_rows *r, const struct merged *m)
 {
     const struct persister_event *e = m->last;
     if (r->has_batches || !merged_needs_details(m)) {
         return;
     }
-    need_migration(r, SCHEMA_DETAILS);
     text_appendf(&r->later, "SELECT holdfast.put_details(%" PRIu64 ", %u, %" PRId64 ", ", e->order,
                  e->shard, e->pay_by_ms);
     sql_put_literal(&r->later, e->values[ORDER_FIELD_REFERENCE].text);
     text_appendf(&r->later, ", %" PRIu64 ");", e->values[ORDER_FIELD_REPLACED_BY].number);
     if (e->has_texts) {
-        need_migration(r, SCHEMA_TEXTS);
         text_appendf(&r->later, "SELECT holdfast.put_texts(%" PRIu64 ", %u, '{note}', ", e->order,
                      e->shard);
         sql_put_literal(&r->later, e->values[ORDER_FIELD_NOTE].text);
@@ -613,17 +576,15 @@ static void put_details(struct persister_rows *r, const struct merged *m)
     }
 }
 
-/* New rows get the optional columns up to the newest one that any of them needs. */
+/* New rows get the optional columns only if one of them has such a field. */
 static void choose_order_columns(struct persister_rows *r, const struct persister_merge *m)
 {
-    uint32_t migration = 0;
+    r->order_fields = 0;
     for (size_t i = 0; i < m->orders_count; i++) {
-        if (m->orders[i].placed != NULL && m->orders[i].last->migration > migration) {
-            migration = m->orders[i].last->migration;
+        if (m->orders[i].placed != NULL && m->orders[i].last->fields != 0) {
+            r->order_fields = (1U << ORDER_FIELD_COUNT) - 1;
         }
     }
-    need_migration(r, migration);
-    r->order_fields = order_fields_up_to(migration);
     text_clear(&r->orders_sql);
     text_appendf(&r->orders_sql, "COPY holdfast.orders (" ORDER_CORE_COLUMNS);
     order_fields_append_names(&r->orders_sql, r->order_fields, "");
@@ -633,7 +594,6 @@ static void choose_order_columns(struct persister_rows *r, const struct persiste
 /* The history of sales takes what it needs from the outbox. */
 static void put_sale_change(struct persister_rows *r, const struct persister_event *e)
 {
-    need_migration(r, SCHEMA_SALE_CHANGES);
     text_appendf(&r->later, "SELECT holdfast.keep_sale_change(%" PRIu64 ", %u);", e->sequence,
                  e->shard);
 }
@@ -651,13 +611,9 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     text_clear(&r->refunds);
     text_clear(&r->later);
     text_clear(&r->missing);
-    r->described = any_described(events, count);
-    r->migration = r->described ? SCHEMA_PAYMENTS : SCHEMA_OLDEST;
     choose_order_columns(r, m);
-    need_migration(r, persister_totals_write(r));
-    if (persister_shipments_write(&r->later, events, count, &r->json)) {
-        need_migration(r, SCHEMA_SHIPMENTS);
-    }
+    persister_totals_write(r);
+    persister_shipments_write(&r->later, events, count, &r->json);
     for (size_t i = 0; i < m->orders_count; i++) {
         put_refund(r, &m->orders[i]);
         put_details(r, &m->orders[i]);
@@ -674,10 +630,9 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
         if (events[i]->kind == EVENT_STOCK_CHANGED) {
             put_stock_change(&r->copies[COPY_STOCK_CHANGES], events[i]);
             r->copy_rows[COPY_STOCK_CHANGES]++;
-            need_migration(r, SCHEMA_STOCK_CHANGES);
         }
         if (persister_event_has_payment(events[i])) {
-            put_payment(&r->copies[COPY_PAYMENTS], events[i], r->described);
+            put_payment(&r->copies[COPY_PAYMENTS], events[i]);
             r->copy_rows[COPY_PAYMENTS]++;
         }
         put_payment_more(r, events[i]);
@@ -688,20 +643,13 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
     for (int i = 0; i < COPY_COUNT; i++) {
         copy_end(&r->copies[i]);
     }
-    put_changes(&r->change_orders, m, r->changes_close_exchanges);
+    put_changes(&r->change_orders, m);
     put_eligibilities(&r->put_eligibilities, m);
 }
 
 const char *persister_rows_copy_sql(const struct persister_rows *r, enum persister_copy copy)
 {
-    return copy == COPY_ORDERS                     ? text_cstring(&r->orders_sql)
-           : copy == COPY_PAYMENTS && r->described ? copy_described_sql
-                                                   : copy_sql[copy];
-}
-
-const char *persister_rows_change_sql(const struct persister_rows *r)
-{
-    return r->changes_close_exchanges ? CHANGE_ORDERS_SQL ", $9)" : CHANGE_ORDERS_SQL ")";
+    return copy == COPY_ORDERS ? text_cstring(&r->orders_sql) : copy_sql[copy];
 }
 
 void persister_rows_init(struct persister_rows *r)

@@ -34,22 +34,20 @@ struct persister_parameters {
     int formats[PERSISTER_PARAMETERS_MAX];
     struct text values[PERSISTER_PARAMETERS_MAX];
 };
+extern const char *const persister_change_orders_sql;
 extern const char *const persister_put_eligibilities_sql;
 
 struct persister_merge; /* scratch: what becomes of each order and eligibility */
 
 struct persister_rows {
-    bool has_batches;               /* set by the caller: use the batches of SCHEMA_BATCHES */
-    bool changes_close_exchanges;   /* likewise: use the change_orders of SCHEMA_SHIPMENTS */
+    bool has_batches; /* set by the caller: put_totals also writes refunds and details */
     struct text copies[COPY_COUNT]; /* whole COPY streams; to be sent only if copy_rows is not 0 */
     size_t copy_rows[COPY_COUNT];
     struct persister_parameters change_orders, put_eligibilities;
     struct text refunds;    /* statements, each with its semicolon; to follow the copies */
     struct text later;      /* statements about payments and details of orders, likewise */
-    uint32_t migration;     /* a schema without it cannot hold all this */
     uint32_t order_fields;  /* the optional columns of COPY_ORDERS: order_fields.h */
     struct text orders_sql; /* its statement */
-    bool described;         /* the data of COPY_PAYMENTS have the columns event_id and paid_at */
     struct text json;       /* scratch */
     struct text missing; /* statements that make rows which PostgreSQL lacks: persister_missing.h */
     struct persister_merge *merge;
@@ -66,8 +64,6 @@ void persister_rows_build(struct persister_rows *r, const uint8_t cluster_id[16]
 
 /* The statement for one of the copies, in the column order of its data. */
 const char *persister_rows_copy_sql(const struct persister_rows *r, enum persister_copy copy);
-/* The statement for change_orders. */
-const char *persister_rows_change_sql(const struct persister_rows *r);
 
 /* The outbox id of an event: SQL function holdfast.event_id. */
 void persister_event_id(const uint8_t cluster_id[16], uint64_t sequence, uint8_t id[16]);

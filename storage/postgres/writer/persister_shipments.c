@@ -51,7 +51,7 @@ static void put_event(struct text *json, const struct persister_event *e)
     text_append(json, "}", 1);
 }
 
-bool persister_shipments_write(struct text *sql, const struct persister_event *const *events,
+void persister_shipments_write(struct text *sql, const struct persister_event *const *events,
                                size_t count, struct text *json)
 {
     text_clear(json);
@@ -61,11 +61,10 @@ bool persister_shipments_write(struct text *sql, const struct persister_event *c
         }
     }
     if (json->len == 0) {
-        return false;
+        return;
     }
     text_append(json, "]", 1);
     text_append_str(sql, STR_LITERAL("SELECT holdfast.put_shipments("));
     sql_put_literal(sql, (struct str){json->data, (uint32_t)json->len});
     text_append_str(sql, STR_LITERAL(");"));
-    return true;
 }

@@ -7,9 +7,9 @@
 #include "base/text.h"
 #include "storage/postgres/writer/persister_event.h"
 
-/* Appends the statement, which must follow the rows of new orders. json is scratch space. Returns false, and appends nothing, if no
- * event changes shipped units. */
-bool persister_shipments_write(struct text *sql, const struct persister_event *const *events,
+/* Appends the statement, which must follow the rows of new orders. json is scratch space. Appends nothing if no event changes
+ * shipped units. */
+void persister_shipments_write(struct text *sql, const struct persister_event *const *events,
                                size_t count, struct text *json);
 
 #endif

@@ -1,5 +1,8 @@
 /* The start of a stream: see persister_stream.h. Each step sends one request on the first lane and
- * looks at the answer when it is there. */
+ * looks at the answer when it is there.
+ *
+ * A database that is not migrated gets no writes, but its history is compared before the stream fails. Nodes that were rolled
+ * back must not sell again what it has, and the first start after an upgrade is a likely moment for that. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,9 +68,13 @@ static void send_step(struct stream *s, enum start_step step, uint64_t now_ms)
         text_appendf(sql, "%s", session_sql);
         break;
     case START_SCHEMA:
-        text_appendf(sql, "SELECT coalesce(max(version), 0) FROM holdfast.schema_migrations");
+        text_appendf(sql, SCHEMA_VERSION_SQL);
         break;
     case START_CLUSTER:
+        if (s->schema < SCHEMA_SERVED) {
+            text_appendf(sql, "%s", owner_sql);
+            break;
+        }
         text_appendf(sql, "INSERT INTO holdfast.cluster (cluster_id, shards) VALUES ('");
         for (int i = 0; i < 16; i++) {
             text_appendf(sql, "%02x", s->cluster_id[i]);
@@ -78,9 +85,10 @@ static void send_step(struct stream *s, enum start_step step, uint64_t now_ms)
         text_appendf(sql, "%s", witness_sql);
         break;
     case START_COUNT:
-        text_appendf(sql, "SELECT count(*) FROM holdfast.watermark WHERE shard < %u", s->shards);
-        if (s->place != PERSISTER_ONLY && s->schema >= SCHEMA_MOVED_SHARDS) {
-            text_clear(sql);
+        if (s->place == PERSISTER_ONLY) {
+            text_appendf(sql, "SELECT count(*) FROM holdfast.watermark WHERE shard < %u",
+                         s->shards);
+        } else {
             text_appendf(sql, "SELECT (SELECT count(*) FROM holdfast.watermark)"
                               " + (SELECT count(*) FROM holdfast.moved_shards)");
         }
@@ -130,7 +138,17 @@ static uint64_t number(const struct lane *lane, int row, int column)
     return strtoull(lane_value(lane, row, column), NULL, 10);
 }
 
-static bool check_schema(struct stream *s)
+static bool require_migrated(struct stream *s)
+{
+    s->unmigrated = s->schema < SCHEMA_SERVED;
+    if (s->unmigrated) {
+        stream_fail(s, SCHEMA_NOT_MIGRATED);
+    }
+    return !s->unmigrated;
+}
+
+/* Returns whether the database has a schema, of whichever version. */
+static bool read_schema(struct stream *s)
 {
     const struct lane *lane = first_lane(s);
     bool missing =
@@ -139,15 +157,16 @@ static bool check_schema(struct stream *s)
         stream_fail_lane(s, lane);
         return false;
     }
-    uint64_t version = missing ? 0 : number(lane, 0, 0);
-    s->schema = version; /* a newer one than this program's is fine: migrations only ever add */
-    return stream_needs_schema(s,
-                               s->place == PERSISTER_FURTHER ? SCHEMA_MOVED_SHARDS : SCHEMA_OLDEST);
+    s->schema = missing ? 0 : number(lane, 0, 0);
+    return s->schema > 0 || require_migrated(s);
 }
 
 static bool check_cluster(struct stream *s)
 {
     const struct lane *lane = first_lane(s);
+    if (lane_rows(lane) == 0 && !require_migrated(s)) {
+        return false; /* no cluster has written to it, so there is nothing to compare */
+    }
     char mine[33];
     for (size_t i = 0; i < 16; i++) {
         snprintf(mine + 2 * i, sizeof mine - 2 * i, "%02x", s->cluster_id[i]);
@@ -184,10 +203,10 @@ void stream_fail_ahead(struct stream *s, uint64_t sequence)
 
 void stream_take_verdict(struct stream *s, bool is_own, uint64_t now_ms)
 {
-    if (is_own) {
-        send_step(s, s->place == PERSISTER_FURTHER ? START_FENCE : START_COUNT, now_ms);
-    } else {
+    if (!is_own) {
         stream_fail_ahead(s, s->witness.sequence);
+    } else if (require_migrated(s)) {
+        send_step(s, s->place == PERSISTER_FURTHER ? START_FENCE : START_COUNT, now_ms);
     }
 }
 
@@ -296,7 +315,7 @@ static void answered(struct stream *s, uint64_t now_ms)
     } else if (s->step == START_CREATE && strcmp(refused, "55P03") == 0) {
         stream_fail(s, "the tables will be created when holdfastctl migrate up has finished");
     } else if (s->step == START_SCHEMA) {
-        if (check_schema(s)) {
+        if (read_schema(s)) {
             send_step(s, START_CLUSTER, now_ms);
         }
     } else if (refused[0] != '\0') {
@@ -315,11 +334,13 @@ static void answered(struct stream *s, uint64_t now_ms)
     } else if (s->step == START_COUNT) {
         bool complete = number(lane, 0, 0) == s->shards;
         send_step(s, complete ? START_FENCE : START_CREATE, now_ms);
-    } else if (s->step == START_CREATE) { /* then again: a migration may have ended meanwhile */
+    } else if (s->step == START_CREATE) { /* that can take a minute, so it then checks again */
         send_step(s, s->created == s->shards ? START_SCHEMA : START_CREATE, now_ms);
     } else if (s->step == START_FENCE) {
         FAILPOINT("persister/fenced", "older leaders are shut out, the watermarks are not read");
-        send_step(s, START_WATERMARKS, now_ms);
+        if (require_migrated(s)) { /* read_witness takes the fence without a verdict */
+            send_step(s, START_WATERMARKS, now_ms);
+        }
     } else {
         CHECK(s->step == START_WATERMARKS);
         if (check_watermarks(s)) {

@@ -109,7 +109,7 @@ void stream_reset(struct stream *s)
     s->state = STREAM_IDLE;
     s->built = s->persisted = 0;
     s->created = s->evictions = 0;
-    s->fenced = s->ahead = s->moved = s->look = s->looked = false;
+    s->fenced = s->unmigrated = s->ahead = s->moved = s->look = s->looked = false;
     s->error[0] = '\0';
 }
 
@@ -127,20 +127,6 @@ void stream_fail_lane(struct stream *s, const struct lane *lane)
         snprintf(error + n, sizeof error - (size_t)n, " (SQLSTATE %s)", lane->sqlstate);
     }
     stream_fail(s, error);
-}
-
-bool stream_needs_schema(struct stream *s, uint32_t version)
-{
-    if (s->schema >= version) {
-        return true;
-    }
-    char error[160];
-    snprintf(error, sizeof error,
-             "the database is at migration %" PRIu64
-             ", but %u is needed: run holdfastctl migrate up",
-             s->schema, version);
-    stream_fail(s, error);
-    return false;
 }
 
 uint64_t stream_persisted(const struct stream *s)
@@ -317,8 +303,7 @@ void stream_build(struct stream *s, const struct persister_event *const *events,
         struct persister_rows *rows = &run->rows[slot];
         uint32_t first = s->offsets[run->first_shard], end = s->offsets[run->end_shard];
         write_begin(s, run, w, &run->begin[slot]);
-        rows->has_batches = s->schema >= SCHEMA_BATCHES && s->shards <= BATCHED_SHARDS_MAX;
-        rows->changes_close_exchanges = s->schema >= SCHEMA_SHIPMENTS;
+        rows->has_batches = s->shards <= BATCHED_SHARDS_MAX;
         persister_rows_build(rows, s->cluster_id, s->sorted + first, end - first);
         if (count > 0 && events[0]->sequence <= s->missing_until) {
             persister_missing_write(&rows->missing, rows->merge, s->sorted + first, end - first);
@@ -351,9 +336,6 @@ static void send_copies(struct stream *s, struct lane_run *run, const struct per
 {
     const struct text *copies[COPY_COUNT];
     size_t count = 0;
-    if (!stream_needs_schema(s, rows->migration)) {
-        return;
-    }
     FAILPOINT("persister/before-rows", "new rows and COMMIT are to be sent");
     for (int i = 0; i < COPY_COUNT; i++) {
         if (rows->copy_rows[i] > 0) {
@@ -361,9 +343,7 @@ static void send_copies(struct stream *s, struct lane_run *run, const struct per
             copies[count++] = &rows->copies[i];
         }
     }
-    if (s->schema >= SCHEMA_REFUNDS) {
-        text_append(&s->sql, text_cstring(&rows->refunds), rows->refunds.len);
-    }
+    text_append(&s->sql, text_cstring(&rows->refunds), rows->refunds.len);
     text_append(&s->sql, text_cstring(&rows->later), rows->later.len);
     text_appendf(&s->sql, "COMMIT");
     run->step = RUN_COPY;
@@ -408,7 +388,7 @@ static void run_advance(struct stream *s, struct lane_run *run, uint64_t now_ms)
         }
     } else if (run->step == RUN_BEGIN && changes) {
         run->step = RUN_CHANGES;
-        lane_query_parameters(&run->lane, persister_rows_change_sql(rows), &rows->change_orders,
+        lane_query_parameters(&run->lane, persister_change_orders_sql, &rows->change_orders,
                               now_ms);
     } else if (run->step <= RUN_CHANGES && eligibilities) {
         run->step = RUN_ELIGIBILITIES;
@@ -451,15 +431,13 @@ static void look(struct stream *s, struct lane_run *run, uint64_t now_ms)
 {
     if (run->step == RUN_NONE) {
         text_clear(&s->sql);
-        text_appendf(&s->sql, "SELECT shard, '', false FROM holdfast.watermark WHERE shard < %u",
+        text_appendf(&s->sql,
+                     "SELECT shard, '', false FROM holdfast.watermark WHERE shard < %u"
+                     " UNION ALL SELECT shard, target, EXISTS (SELECT FROM pg_locks"
+                     "  WHERE locktype = 'advisory' AND granted"
+                     "  AND (classid::bigint << 32 | objid::bigint) = " SERVERS_MOVE_LOCK ")"
+                     " FROM holdfast.moved_shards WHERE NOT done",
                      s->shards);
-        if (s->schema >= SCHEMA_MOVED_SHARDS) {
-            text_appendf(&s->sql,
-                         " UNION ALL SELECT shard, target, EXISTS (SELECT FROM pg_locks"
-                         "  WHERE locktype = 'advisory' AND granted"
-                         "  AND (classid::bigint << 32 | objid::bigint) = " SERVERS_MOVE_LOCK ")"
-                         " FROM holdfast.moved_shards WHERE NOT done");
-        }
         run->step = RUN_LOOK;
         lane_query(&run->lane, text_cstring(&s->sql), NULL, 0, now_ms);
         return;
@@ -490,8 +468,7 @@ static bool has_sinks_work(const struct stream *s, const struct lane_run *run)
     if (run->step != RUN_NONE) {
         return run->step == RUN_SINKS || run->step == RUN_MARK_SINKS;
     }
-    return run == &s->runs[0] && s->schema >= SCHEMA_SINKS_SUSPECT &&
-           (s->mark_sinks || s->check_sinks);
+    return run == &s->runs[0] && (s->mark_sinks || s->check_sinks);
 }
 
 /* The first lane sets or reads the mark that sinks may be missing, then takes the answer. */

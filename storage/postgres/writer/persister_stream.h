@@ -20,7 +20,7 @@ enum stream_state { STREAM_IDLE, STREAM_STARTING, STREAM_OPEN, STREAM_FAILED };
 enum start_step {
     START_CONNECT,    /* the first lane */
     START_SESSION,    /* timeouts and the like */
-    START_SCHEMA,     /* are the migrations there */
+    START_SCHEMA,     /* its version; an older one is only read, up to the verdict */
     START_CLUSTER,    /* is it this cluster's database; claim it when it is nobody's */
     START_WITNESS,    /* where its history ends */
     START_VERDICT,    /* waits for stream_take_verdict */
@@ -85,6 +85,7 @@ struct stream {
     struct persister_witness witness; /* from START_VERDICT on */
     uint32_t evictions;
     bool fenced;     /* FAILED because a later leader is there: not to be tried again */
+    bool unmigrated; /* FAILED because the schema is older than SCHEMA_SERVED */
     bool ahead;      /* FAILED because the database has events that are not this cluster's */
     bool moved;      /* FAILED because other shards lie here than at the start: begin again */
     bool look;       /* for that, as soon as the first lane has time */
@@ -127,7 +128,8 @@ enum stream_state stream_tick(struct stream *s, uint32_t ready, uint64_t now_ms)
 /* When to tick even if nothing happens; UINT64_MAX: never. */
 uint64_t stream_deadline_ms(const struct stream *s);
 
-/* START_VERDICT: continues if s->witness belongs to this cluster's history, and otherwise fails. */
+/* START_VERDICT: continues if s->witness belongs to this cluster's history, and the database is migrated.
+ * Otherwise it fails. */
 void stream_take_verdict(struct stream *s, bool is_own, uint64_t now_ms);
 /* Fails because the database has this event, which the cluster lacks. */
 void stream_fail_ahead(struct stream *s, uint64_t sequence);
@@ -156,8 +158,6 @@ bool stream_take_persisted(struct stream *s, struct window *out);
 void stream_fail(struct stream *s, const char *error);
 /* Fails by what the lane says. */
 void stream_fail_lane(struct stream *s, const struct lane *lane);
-/* True, or it fails: the database lacks this migration. */
-bool stream_needs_schema(struct stream *s, uint32_t version);
 /* One tick of STARTING. */
 void stream_start_tick(struct stream *s, uint64_t now_ms);
 

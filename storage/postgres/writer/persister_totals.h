@@ -1,5 +1,5 @@
-/* persister_totals: the statement that sets the amount of orders whose rows exist, and their optional fields from migration 32 on.
- * From SCHEMA_BATCHES on, it also sets their other details and what was refunded.
+/* persister_totals: the statement that sets the amount of orders whose rows exist, their extras and the other optional fields that
+ * change with them. With has_batches, it also sets their details and what was refunded.
  *
  * Many shops add delivery to every order with its payment, so a transaction has one statement for all such orders. */
 #ifndef STORAGE_PERSISTER_TOTALS_H
@@ -7,8 +7,7 @@
 
 #include "storage/postgres/writer/persister_rows.h"
 
-/* Appends it to r->later, for the orders in r->merge. Returns the migration that has all of its columns, because an
- * older function would ignore the others; 0: no order needs it. */
-uint32_t persister_totals_write(struct persister_rows *r);
+/* Appends it to r->later, for the orders in r->merge. Appends nothing if no order needs it. */
+void persister_totals_write(struct persister_rows *r);
 
 #endif

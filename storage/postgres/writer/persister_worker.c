@@ -23,6 +23,9 @@
 #define WINDOW_EVENTS_MIN 64    /* to which windows shrink when transactions fail */
 #define LOG_AGAIN_MS      30000 /* the same error is logged again after this time */
 
+/* Short, so that the status does not advise `migrate up` after it has run. */
+constexpr uint64_t UNMIGRATED_RETRY_MS = 500;
+
 struct worker {
     /* for good */
     struct persister_config config;
@@ -299,6 +302,12 @@ static void raise_floors(struct worker *w, uint64_t sequence)
     }
 }
 
+static bool exceeds_ceiling(const struct worker *w, uint64_t sequence)
+{
+    uint64_t end = w->ceiling;
+    return end != 0 && sequence >= end;
+}
+
 /* Only the loop can compare the witness with the engine. Asks it, or passes its answer on. */
 static void compare_witness(struct worker *w, uint64_t now_ms)
 {
@@ -316,7 +325,10 @@ static void compare_witness(struct worker *w, uint64_t now_ms)
         persister_thread_wake_loop(w->thread);
     } else if (is_answered) {
         w->has_asked = false;
-        stream_take_verdict(&w->stream, is_own, now_ms);
+        /* Without the migrations, the stream does not get as far as check_ceiling. */
+        bool is_beyond =
+            w->stream.schema < SCHEMA_SERVED && exceeds_ceiling(w, w->stream.witness.sequence);
+        stream_take_verdict(&w->stream, is_own && !is_beyond, now_ms);
     }
 }
 
@@ -324,9 +336,8 @@ static void compare_witness(struct worker *w, uint64_t now_ms)
 static bool check_ceiling(struct worker *w)
 {
     struct stream *s = &w->stream;
-    uint64_t end = w->ceiling;
-    for (uint32_t i = 0; i < w->config.shards && end != 0; i++) {
-        if (stream_holds(s, i) && s->watermarks[i] >= end) {
+    for (uint32_t i = 0; i < w->config.shards; i++) {
+        if (stream_holds(s, i) && exceeds_ceiling(w, s->watermarks[i])) {
             stream_fail_ahead(s, s->watermarks[i]);
             return false;
         }
@@ -417,6 +428,9 @@ static void give_up(struct worker *w, uint64_t now_ms)
 {
     const struct persister_config *c = &w->config;
     bool fenced = w->stream.fenced;
+    uint64_t backoff_max_ms = w->stream.unmigrated
+                                  ? earlier(c->connect_backoff_max_ms, UNMIGRATED_RETRY_MS)
+                                  : c->connect_backoff_max_ms;
     w->ahead = w->ahead || w->stream.ahead;
     if (w->stream.moved) {
         log_info("persister: %s (%s)", w->stream.error, w->shared.status.url);
@@ -444,8 +458,7 @@ static void give_up(struct worker *w, uint64_t now_ms)
         return;
     }
     w->backoff_ms = w->backoff_ms == 0 ? c->connect_backoff_min_ms : 2 * w->backoff_ms;
-    w->backoff_ms =
-        w->backoff_ms < c->connect_backoff_max_ms ? w->backoff_ms : c->connect_backoff_max_ms;
+    w->backoff_ms = earlier(w->backoff_ms, backoff_max_ms);
     w->retry_at_ms = now_ms + w->backoff_ms;
     w->window_max = w->window_max / 2 > WINDOW_EVENTS_MIN ? w->window_max / 2 : WINDOW_EVENTS_MIN;
 }
@@ -548,7 +561,6 @@ static uint64_t look_around(struct worker *w, uint64_t now_ms)
 static uint64_t watch_sinks(struct worker *w, uint64_t now_ms)
 {
     struct stream *s = &w->stream;
-    s->sinks_suspect = s->sinks_suspect && s->schema >= SCHEMA_SINKS_SUSPECT;
     pthread_mutex_lock(&w->mutex);
     bool changed = w->shared.status.sinks_suspect != s->sinks_suspect;
     w->shared.status.sinks_suspect = s->sinks_suspect;

@@ -109,11 +109,11 @@ static void begin_state(void)
     init.init.limits = (struct command_limits){8, 8, 64, 64, 16384, 64, 1, 65536, 1000, 1000};
     memcpy(init.init.cluster_id, cluster, sizeof cluster);
     apply(&init);
-    for (raise.format_raise.format = 2; raise.format_raise.format <= 4;
+    for (raise.format_raise.format = 2; raise.format_raise.format <= FORMAT_SERVED;
          raise.format_raise.format++) {
         apply(&raise);
     }
-    assert_int_equal(engine_format(group.engine), 4);
+    assert_int_equal(engine_format(group.engine), FORMAT_SERVED);
     sku.sku_put.sku = STR_LITERAL("A");
     apply(&sku);
 }

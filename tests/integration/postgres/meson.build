@@ -38,7 +38,7 @@ endforeach
 
 # Clusters without PostgreSQL. One test: tests/integration/postgres/no_database.py build test_refused_where_one_is_configured
 test('no-database', find_program('python3'), args: [files('no_database.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
 
 # The part of the above that ThreadSanitizer can check in reasonable time.
 if get_option('b_sanitize') == 'thread'
@@ -67,9 +67,13 @@ foreach name, tests : {
     suite: name == 'shards' ? 'release' : 'cluster', timeout: 300)
 endforeach
 
+# The programs are upgraded before the database.
+test('postgres-unmigrated', system_python, args: [files('unmigrated.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
+
 # It fails over to a copy that lacks the newest orders.
 test('postgres-lost', system_python, args: [files('postgres_lost.py'), meson.project_build_root()],
-  depends: [format_5, holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
 
 # It returns to a copy that is older than the retention time.
 test('postgres-accepted-loss', system_python, args: [files('accepted_loss.py'), meson.project_build_root()],

@@ -8,7 +8,6 @@ import time
 import unittest
 
 import harness
-import first_format
 from cluster import Cluster
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
@@ -18,11 +17,9 @@ BUILD = harness.build()
 
 
 class NoDatabase(unittest.TestCase):
-    def start(self, *options, program=None):
-        cluster = Cluster(BUILD, nodes=1, node_options=[
-            "--events-max", "64", "--orders-max", "32", "--idempotency-retention", "1s", *options])
-        cluster.holdfastd = program or cluster.holdfastd
-        self.cluster = self.enterContext(cluster)
+    def start(self, *options):
+        self.cluster = self.enterContext(Cluster(BUILD, nodes=1, node_options=[
+            "--events-max", "64", "--orders-max", "32", "--idempotency-retention", "1s", *options]))
 
     def database(self, *which):
         return self.cluster.ctl_json("cluster", "database", *which)["database"]
@@ -43,9 +40,7 @@ class NoDatabase(unittest.TestCase):
         return ids
 
     def test_sells_on_and_forgets_the_oldest(self):
-        self.start(program=first_format.program(BUILD))
-        self.cluster.ctl("cluster", "database", "none", "--yes", status=REFUSED, says="data format 2")
-        self.cluster.ctl("cluster", "format", "raise", "--to", "3", "--yes")
+        self.start()
         self.assertEqual(self.database(), "postgresql")
         end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
         self.cluster.shop("old", "A", 1000, closes_at=end.isoformat(timespec="milliseconds"), payment_timeout_ms=1000)

@@ -205,10 +205,10 @@ static void test_migrated_meanwhile(void **unused)
     event_source_close(&source);
 }
 
-/* As an earlier release of holdfastctl applied them: migrations from + 1 to `to`. */
-static void migrate_some(PGconn *c, size_t from, size_t to)
+/* As an earlier release of holdfastctl applied them: the first `count` migrations. */
+static void migrate_some(PGconn *c, size_t count)
 {
-    for (const struct migration *m = &migrations[from]; m < &migrations[to]; m++) {
+    for (const struct migration *m = migrations; m < &migrations[count]; m++) {
         static char sql[65536];
         char path[512], record[256];
         snprintf(path, sizeof path, MIGRATIONS "/%04u_%s.sql", m->version, m->name);
@@ -231,7 +231,7 @@ static PGconn *create_older(const char *name, char *url, size_t size)
         "CREATE SCHEMA holdfast; CREATE TABLE holdfast.schema_migrations (version integer PRIMARY "
         "KEY, name text NOT NULL, sha256 text NOT NULL, applied_at timestamptz NOT NULL DEFAULT "
         "now())"));
-    migrate_some(c, 0, 4);
+    migrate_some(c, 4);
     return c;
 }
 
@@ -244,8 +244,9 @@ static bool waits_for_migrations(void *ctx)
 static void test_tables_wait_for_migrations(void **unused)
 {
     (void)unused;
-    char url[160], error[256];
-    PGconn *c = create_older("half", url, sizeof url);
+    char url[160];
+    fresh_database(url, sizeof url);
+    PGconn *c = pg_fixture_connect(url);
     PQclear(pg_fixture_query(c, "SELECT pg_advisory_lock(" MIGRATE_LOCK ")"));
     struct event_source source;
     event_source_init(&source, seed + 16, SHARDS, 2000, false);
@@ -254,9 +255,7 @@ static void test_tables_wait_for_migrations(void **unused)
     node_lead(&n, 1);
     run_until(waits_for_migrations, NULL, &n);
     assert_int_equal(pg_fixture_number(c, "SELECT count(*) FROM holdfast.watermark"), 0);
-    migrate_some(c, 4, 29);
     PQclear(pg_fixture_query(c, "SELECT pg_advisory_unlock_all()"));
-    assert_int_equal(migrate_up(url, 10000, NULL, NULL, error, sizeof error), MIGRATE_OK);
     run_until(all_acked, NULL, &n);
     assert_string_equal(node_status(&n).error, "");
     node_destroy(&n);
@@ -305,8 +304,8 @@ static void test_wrong_database(void **unused)
     event_source_close(&source);
 }
 
-/* Nodes may be upgraded before the database: events of the first release find their tables in its schema. Then
- * migrate up builds the indexes of what is there, and of every partition. */
+/* A node that is upgraded before the database writes nothing, and keeps its events, also those of the first release.
+ * migrate up builds the indexes of every partition. */
 static void test_an_older_schema(void **unused)
 {
     (void)unused;
@@ -314,15 +313,15 @@ static void test_an_older_schema(void **unused)
     PGconn *c = create_older("older", url, sizeof url);
     struct event_source source;
     event_source_init_upgraded(&source, seed + 12, SHARDS, 4000, 2001);
-    source.before_migration = 2000;
+    PQclear(pg_fixture_query(c, "SELECT holdfast.create_shards(0, 15)"));
     struct node n;
     node_create(&n, &source, url);
-    n.available = 2000;
     node_lead(&n, 1);
-    run_until_acked(&n, 2000);
+    run_until(has_error, NULL, &n);
+    assert_non_null(strstr(node_status(&n).error, "holdfastctl migrate up"));
+    assert_int_equal(pg_fixture_number(c, "SELECT count(*) FROM holdfast.cluster"), 0);
+    assert_int_equal(pg_fixture_number(c, "SELECT max(term) FROM holdfast.watermark"), 0);
     assert_int_equal(migrate_up(url, 10000, NULL, NULL, error, sizeof error), MIGRATE_OK);
-    n.available = 4000;
-    node_offer(&n);
     run_until(all_acked, NULL, &n);
     node_destroy(&n);
     persister_oracle_check(url, &source, 4000, cluster, 1);
@@ -340,6 +339,8 @@ static void test_an_older_schema(void **unused)
     PQfinish(c);
     event_source_close(&source);
 }
+
+#define FORGET_VERSIONS_SQL "DELETE FROM holdfast.schema_migrations WHERE version > 29"
 
 struct migration_run {
     const char *url;
@@ -359,25 +360,31 @@ static void test_migration_beside_a_backup(void **unused)
 {
     (void)unused;
     char url[160];
-    PGconn *c = create_older("backup", url, sizeof url), *backup = pg_fixture_connect(url);
+    fresh_database(url, sizeof url);
+    PGconn *c = pg_fixture_connect(url), *backup = pg_fixture_connect(url);
     struct event_source source;
-    event_source_init_upgraded(&source, seed + 17, SHARDS, 3000, 3001);
-    source.before_migration = 2000;
+    event_source_init(&source, seed + 17, SHARDS, 3000, false);
     struct node n;
     node_create(&n, &source, url);
     n.available = 1000;
     node_lead(&n, 1);
     run_until_acked(&n, 1000);
     PQclear(pg_fixture_query(backup, "BEGIN; LOCK TABLE holdfast.orders IN ACCESS SHARE MODE"));
+    /* The migration must find a version missing, and a node that reconnects must not. */
+    PQclear(pg_fixture_query(c, "CREATE TABLE saved AS SELECT * FROM holdfast.schema_migrations"));
+    PQclear(pg_fixture_query(c, FORGET_VERSIONS_SQL));
     struct migration_run m = {.url = url};
     pthread_t thread;
     assert_int_equal(pthread_create(&thread, NULL, run_migration, &m), 0);
     while (pg_fixture_number(c, "SELECT count(*) FROM pg_locks WHERE NOT granted") == 0) {
         nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
     }
+    PQclear(pg_fixture_query(
+        c, "INSERT INTO holdfast.schema_migrations SELECT * FROM saved ON CONFLICT DO NOTHING"));
     n.available = 2000;
     node_offer(&n);
     run_until_acked(&n, 2000);
+    PQclear(pg_fixture_query(c, FORGET_VERSIONS_SQL));
     PQfinish(backup);
     pthread_join(thread, NULL);
     assert_string_equal(m.error, "");
@@ -391,8 +398,7 @@ static void test_migration_beside_a_backup(void **unused)
     event_source_close(&source);
 }
 
-/* Orders that were placed, paid and refunded within one transaction, by a persister that connected before there was a
- * column for refunds, as all of the first release did. */
+/* The first release did not write how much of a refunded order went back. A migration completes such rows. */
 static void test_refunds_around_a_migration(void **unused)
 {
     (void)unused;
@@ -401,20 +407,19 @@ static void test_refunds_around_a_migration(void **unused)
         "amount OR EXISTS (SELECT FROM holdfast.order_lines l WHERE l.order_id = o.id AND l.shard "
         "= o.shard AND l.refunded <> l.quantity))";
     char url[160], error[256];
-    PGconn *c = create_older("refunds", url, sizeof url);
+    fresh_database(url, sizeof url);
+    PGconn *c = pg_fixture_connect(url);
     struct event_source source;
     event_source_init_upgraded(&source, seed + 15, SHARDS, 6000, 6001);
-    source.before_migration = 4000;
     struct node n;
     node_create(&n, &source, url);
-    n.available = 2000;
-    node_lead(&n, 1);
-    run_until_acked(&n, 2000);
-    migrate_some(c, 4, 29);
-    assert_int_equal(pg_fixture_number(c, wrong), 0);
     n.available = 4000;
-    node_offer(&n);
+    node_lead(&n, 1);
     run_until_acked(&n, 4000);
+    assert_int_equal(pg_fixture_number(c, wrong), 0);
+    PQclear(pg_fixture_query(c,
+                             "UPDATE holdfast.orders SET refunded_amount = 0;"
+                             "UPDATE holdfast.order_lines SET refunded = 0;" FORGET_VERSIONS_SQL));
     assert_true(pg_fixture_number(c, wrong) > 0);
     assert_int_equal(migrate_up(url, 10000, NULL, NULL, error, sizeof error), MIGRATE_OK);
     assert_int_equal(pg_fixture_number(c, wrong), 0);

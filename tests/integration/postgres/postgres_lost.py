@@ -8,7 +8,6 @@ import pathlib
 import tempfile
 
 import harness
-import first_format
 from clients.metrics import metric
 from clusters.persisting import DatabaseCopy, persister
 from holdfastctl import USAGE
@@ -138,10 +137,7 @@ def test_events_max_is_raised():
 
     with PrivatePostgres() as server:
         url = server.migrated_database(BUILD)
-        cluster = node(url, "--events-max", "16", "--shards", "2")
-        cluster.holdfastd = first_format.program(BUILD, 5)
-        with cluster:
-            cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+        with node(url, "--events-max", "16", "--shards", "2") as cluster:
             persist_first_order(cluster)
             cluster.start_backup(cluster.path("backup"))
             for count in range(20):
@@ -149,13 +145,10 @@ def test_events_max_is_raised():
                     "sku", "adjust", "thing", "+1", "--idempotency-key", key))
             server.run("crash")
             assert fill_with_unpaid_orders("first") < 8
-            cluster.ctl("status", status=None, says="to raise the limit, first raise the data format to 7")
+            cluster.ctl("status", status=None, says="to raise the limit, configure a higher value")
             server.run("start")
             restart(32)
-            cluster.node(1).process.wait_for("events-max = 32 takes effect .* the data format is at least 7")
             wait_persisted(cluster)
-            cluster.ctl("status", status=None, says="events-max goes up from 16 to 32 with data format 7")
-            cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes")
             cluster.wait("the limit goes up", lambda: events_max() == 32)
 
             server.run("crash")

@@ -122,13 +122,6 @@ def test_a_sink_that_is_away(outbox):
         away.wait_for(total)
     outbox.wait_until_noted("away")
     wait("it is away no more", lambda: away_for(outbox) == 0)
-    outbox.sql("DROP FUNCTION holdfast.note_trouble(text, text)")  # the schema of an older release
-    how["answer"] = 503
-    outbox.emit(200)
-    healthy.wait_for(total + 200)
-    wait("it is away again", lambda: relay.metric("holdfast_outbox_away", sink="away") == 1)
-    how["answer"] = 200
-    away.wait_for(total + 200)
 
 
 def test_retry_after_is_honoured(outbox):

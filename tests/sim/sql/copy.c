@@ -32,8 +32,8 @@ static void read_order(struct cursor *c, struct sim_row *row)
     row->key = o->id;
 }
 
-/* The further columns of an order: 20 in all, 21, 24, 26 or 28. */
-static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fields)
+/* The optional columns of an order. */
+static void read_details(struct cursor *c, struct sim_row_order *o)
 {
     bool null; /* 0 then */
     TEXT(c, o->reference);
@@ -41,27 +41,19 @@ static void read_details(struct cursor *c, struct sim_row_order *o, uint64_t fie
     o->rehearsal = field_number(c, NULL);
     o->replaces = field_number(c, &null);
     o->replaced_by = field_number(c, &null);
-    if (fields >= 21) { /* the ledger has no notes */
-        char note[ORDER_TEXTS_SIZE_MAX + 1];
-        TEXT(c, note);
-    }
-    if (fields >= 24) {
-        char extras[1024];
-        TEXT(c, extras);
-        c->failed =
-            c->failed || (extras[0] != '\0' &&
-                          (extras[0] != 1 || *sim_json_read_extras(extras + 1, &o->total) != '\0'));
-        o->total.paid_with = field_number(c, &null);
-        o->total.payment_pending = field_number(c, &null);
-    }
-    if (fields >= 26) {
-        o->total.extras_version = field_number(c, &null);
-        o->total.exchanges_closed = field_number(c, &null);
-    }
-    if (fields >= 28) {
-        o->total.goodwill_amount = field_number(c, &null);
-        o->total.strike_id = field_number(c, &null);
-    }
+    char note[ORDER_TEXTS_SIZE_MAX + 1]; /* the ledger has no notes */
+    TEXT(c, note);
+    char extras[1024];
+    TEXT(c, extras);
+    c->failed =
+        c->failed || (extras[0] != '\0' &&
+                      (extras[0] != 1 || *sim_json_read_extras(extras + 1, &o->total) != '\0'));
+    o->total.paid_with = field_number(c, &null);
+    o->total.payment_pending = field_number(c, &null);
+    o->total.extras_version = field_number(c, &null);
+    o->total.exchanges_closed = field_number(c, &null);
+    o->total.goodwill_amount = field_number(c, &null);
+    o->total.strike_id = field_number(c, &null);
 }
 
 static void read_line(struct cursor *c, struct sim_row *row)
@@ -183,7 +175,6 @@ static void read_outbox(struct sim_session *x, struct cursor *c, struct sim_row 
     "COPY holdfast.orders (id, shard, status, version, amount, created_at, pay_by, changed_at, "   \
     "created_index, changed_index, currency, sale_id, user_id, restocked, reason" optional         \
     ") FROM STDIN (FORMAT binary)"
-#define DETAILS ", reference, from_line, rehearsal, replaces, replaced_by"
 
 static const struct {
     enum sim_table table;
@@ -191,21 +182,13 @@ static const struct {
     const char *sql;
 } copies[] = {
     {ROW_ORDER, 15, COPY_ORDERS_SQL("")},
-    {ROW_ORDER, 20, COPY_ORDERS_SQL(DETAILS)},
-    {ROW_ORDER, 21, COPY_ORDERS_SQL(DETAILS ", note")},
-    {ROW_ORDER, 24, COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending")},
-    {ROW_ORDER, 26,
-     COPY_ORDERS_SQL(
-         DETAILS ", note, extras, paid_with, payment_pending, extras_version, exchanges_closed")},
     {ROW_ORDER, 28,
-     COPY_ORDERS_SQL(DETAILS ", note, extras, paid_with, payment_pending, extras_version, "
-                             "exchanges_closed, goodwill_amount, strike_id")},
+     COPY_ORDERS_SQL(", reference, from_line, rehearsal, replaces, replaced_by, note, extras, "
+                     "paid_with, payment_pending, extras_version, "
+                     "exchanges_closed, goodwill_amount, strike_id")},
     {ROW_LINE, 6,
      "COPY holdfast.order_lines (order_id, shard, line, quantity, unit_price, sku) FROM STDIN "
      "(FORMAT binary)"},
-    {ROW_PAYMENT, 10,
-     "COPY holdfast.payments (sequence, shard, order_id, amount, log_index, received_at, currency, "
-     "outcome, payment_id, reason) FROM STDIN (FORMAT binary)"},
     {ROW_PAYMENT, 12,
      "COPY holdfast.payments (sequence, shard, order_id, amount, log_index, received_at, currency, "
      "outcome, payment_id, reason, event_id, paid_at) FROM STDIN (FORMAT binary)"},
@@ -272,8 +255,8 @@ enum sim_outcome sim_statement_copy(struct sim_session *x, const char *sql, size
         op->row.table = copies[i].table;
         c.failed = c.failed || fields != copies[i].fields;
         read_row(x, &c, &op->row);
-        if (copies[i].table == ROW_ORDER && fields >= 20) {
-            read_details(&c, &op->row.order, fields);
+        if (copies[i].table == ROW_ORDER && fields > 15) {
+            read_details(&c, &op->row.order);
         } else if (fields == 12) { /* of a payment: the ledger does not have them */
             char event[KEY_SIZE_MAX + 1];
             field_text(&c, event, sizeof event);

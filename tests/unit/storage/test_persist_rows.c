@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "engine/views.h"
-#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister.h"
 #include "storage/postgres/writer/persister_json.h"
 #include "storage/postgres/writer/persister_rows.h"
@@ -115,7 +114,7 @@ static void test_merging(void **unused)
         c = copy_open(&rows.copies[COPY_PAYMENTS]);
         static const char *const outcomes[] = {"paid", "refund_due", "rejected"};
         for (int i = 0; i < 3; i++) {
-            assert_int_equal(copy_next(&c, f), 10);
+            assert_int_equal(copy_next(&c, f), 12);
             assert_true(str_equal(f[7], str_from(outcomes[i])));
             assert_int_equal(number(f[3]), 1991);
         }
@@ -187,14 +186,12 @@ static void test_partial_refund(void **unused)
     struct persister_rows rows;
     persister_rows_init(&rows);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_REFUNDS);
     assert_string_equal(text_cstring(&rows.refunds),
                         "SELECT holdfast.put_refund(4194304, 1, 600, '{0,2}');");
     /* Of an order that was there before and is refunded whole, change_orders knows everything. */
     count = 0;
     add_simple(EVENT_ORDER_REFUNDED, 1, ORDER_REFUNDED, 5);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_OLDEST);
     assert_string_equal(text_cstring(&rows.refunds), "");
     persister_rows_close(&rows);
 }
@@ -217,7 +214,6 @@ static void test_sale_change(void **unused)
     persister_rows_init(&rows);
     persister_rows_build(&rows, cluster, events, count);
     assert_string_equal(text_cstring(&rows.later), "SELECT holdfast.keep_sale_change(1, 2);");
-    assert_int_equal(rows.migration, SCHEMA_SALE_CHANGES);
     persister_rows_close(&rows);
 }
 
@@ -247,7 +243,6 @@ static void test_payments(void **unused)
     struct persister_rows rows;
     persister_rows_init(&rows);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_UNREADABLE);
     assert_string_equal(text_cstring(&rows.later), "SELECT holdfast.keep_unreadable(7, 3);");
     assert_int_equal(rows.change_orders.count + rows.put_eligibilities.count, 0);
     struct str f[16];
@@ -273,7 +268,6 @@ static void test_payments(void **unused)
         "\"returned_by\":\"o'neil \\\\a\\\"\",\"occurred_at\":\"2026-11-22T15:00:00.123Z\","
         "\"log_index\":100,\"sequence\":9}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_PAYMENTS);
     assert_string_equal(text_cstring(&rows.later),
                         "SELECT holdfast.return_payment(7, 3, 1795359600123, E'o''neil \\\\a\"');");
     assert_int_equal(rows.copy_rows[COPY_PAYMENTS], 0); /* its row is there already */
@@ -297,15 +291,13 @@ static void test_payments(void **unused)
         "\"refunded_now\":-500,\"refunded_amount\":0,"
         "\"occurred_at\":\"2026-11-22T15:00:00.123Z\",\"log_index\":100,\"sequence\":9}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_PAYMENT_PARTS);
     assert_string_equal(text_cstring(&rows.later), "SELECT holdfast.return_part(9, 3);");
     assert_int_equal(rows.copy_rows[COPY_PAYMENTS], 0);
 
-    /* What every schema has a column for needs no newer one. */
+    /* An ordinary payment needs only its row. */
     count = 0;
     add_simple(EVENT_ORDER_PAID, 1, ORDER_PAID, 2);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_OLDEST);
     assert_string_equal(text_cstring(&rows.later), "");
     persister_rows_close(&rows);
 }
@@ -315,7 +307,7 @@ static void test_details(void **unused)
 {
     (void)unused;
     struct persister_rows rows;
-    struct str f[20];
+    struct str f[15 + ORDER_FIELD_COUNT];
     persister_rows_init(&rows);
     count = 0;
     struct event_view v = add(EVENT_ORDER_PLACED, 1, ORDER_PENDING_PAYMENT, 1);
@@ -325,15 +317,14 @@ static void test_details(void **unused)
     keep(&v);
     add_simple(EVENT_ORDER_PLACED, 2, ORDER_PENDING_PAYMENT, 1);
     persister_rows_build(&rows, cluster, events, 2);
-    assert_int_equal(rows.migration, SCHEMA_DETAILS);
     struct copy c = copy_open(&rows.copies[COPY_ORDERS]);
-    assert_int_equal(copy_next(&c, f), 20);
+    assert_int_equal(copy_next(&c, f), ARRAY_COUNT(f));
     assert_true(str_equal(f[15], STR_LITERAL("cart 1")));
     assert_memory_equal(f[16].ptr, "\1", 1);
     assert_memory_equal(f[17].ptr, "\1", 1);
     assert_memory_equal(f[18].ptr, "\0\0\0\0\0\0\0\5", 8);
     assert_null(f[19].ptr);
-    assert_int_equal(copy_next(&c, f), 20);
+    assert_int_equal(copy_next(&c, f), ARRAY_COUNT(f));
     assert_null(f[15].ptr);
     assert_memory_equal(f[16].ptr, "\0", 1);
     assert_memory_equal(f[17].ptr, "\0", 1);
@@ -345,7 +336,6 @@ static void test_details(void **unused)
     v.order.reference = STR_LITERAL("o'neil\\1");
     keep(&v);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_DETAILS);
     assert_int_equal(rows.order_fields, 0);
     assert_int_equal(rows.change_orders.count, 1);
     assert_string_equal(text_cstring(&rows.later),
@@ -356,7 +346,6 @@ static void test_details(void **unused)
     v.order.replaced_by = 6;
     keep(&v);
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, SCHEMA_DETAILS);
     assert_string_equal(text_cstring(&rows.later),
                         "SELECT holdfast.put_details(4194304, 1, 901000, E'', 6);");
     persister_rows_close(&rows);
@@ -377,7 +366,7 @@ static struct event_view add_with_all_fields(enum event_kind kind)
     v.order.note = STR_LITERAL("\"fragile\"");
     v.order.extras = (struct extras){1, {{STR_LITERAL("Ben's van"), 490}}};
     v.has_texts = v.has_extras = true;
-    assert_int_equal(order_fields_set_in(&v.order), order_fields_up_to(UINT32_MAX));
+    assert_int_equal(order_fields_set_in(&v.order), (1U << ORDER_FIELD_COUNT) - 1);
     return v;
 }
 
@@ -451,7 +440,6 @@ static void test_every_optional_field_reaches_event_and_row(void **unused)
         "\"extras_version\":1,\"exchanges_closed\":true,\"goodwill_amount\":200,\"strike_id\":7,"
         "\"occurred_at\":\"2026-11-22T15:00:00.123Z\",\"log_index\":100,\"sequence\":1}");
     persister_rows_build(&rows, cluster, events, 1);
-    assert_int_equal(rows.migration, 36);
     assert_non_null(strstr(persister_rows_copy_sql(&rows, COPY_ORDERS),
                            "reason, reference, from_line, rehearsal, replaces, replaced_by, note, "
                            "extras, paid_with, payment_pending, extras_version, exchanges_closed, "
@@ -500,11 +488,6 @@ static void test_a_change_closes_exchanges(void **unused)
     v.order.exchanges_closed = true;
     keep(&v);
     persister_rows_build(&rows, cluster, events, count);
-    assert_int_equal(rows.change_orders.parameters, 8);
-    assert_non_null(strstr(text_cstring(&rows.later), "\"exchanges_closed\":true"));
-
-    rows.changes_close_exchanges = true;
-    persister_rows_build(&rows, cluster, events, count);
     assert_int_equal(rows.change_orders.parameters, 9);
     const struct text *closed = &rows.change_orders.values[8];
     assert_memory_equal(closed->data + closed->len - 5, "\0\0\0\1\1", 5);
@@ -537,7 +520,6 @@ static void test_shipments(void **unused)
     v.stock = (struct stock_change_view){.sku = STR_LITERAL("it's"), .change = 7};
     keep(&v);
     persister_rows_build(&rows, cluster, events, count);
-    assert_int_equal(rows.migration, 37);
     assert_int_equal(rows.copy_rows[COPY_STOCK_CHANGES], 0);
     assert_string_equal(
         text_cstring(&rows.later),

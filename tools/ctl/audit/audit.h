@@ -81,7 +81,6 @@ struct audit_engine {
     uint64_t events_before; /* before the first page: every page reflects the events below it */
     uint64_t events_next;   /* after the last page: PostgreSQL must have the events below it */
     uint64_t events_end;    /* after the snapshots began: PostgreSQL cannot have this one */
-    bool has_shipments;     /* the data format records them */
     uint32_t shards;
     uint64_t *acked; /* by shard: what the engine knows to be persisted */
     char cluster_id[CTL_CLUSTER_SIZE];
@@ -135,8 +134,6 @@ void audit_sinks(struct audit *a, PGconn *c);
 /* Payments, money taken and returned (audit_money.c). */
 void audit_money(struct audit *a, PGconn *c);
 
-/* Whether the schema has this table, and (not NULL) this column: one of an earlier release may lack them. */
-bool audit_has(PGconn *c, const char *table, const char *column);
 /* Releases the locks and settings of the queries so far. The snapshots stay the same. */
 void audit_release_locks(const struct audit *a);
 /* Returns an enum order_status; ORDER_NONE for an unknown name. */

@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/format_rules.h"
 #include "proto/record/order_id.h"
 #include "proto/record/order_text.h"
 #include "proto/record/records.h"
@@ -255,7 +254,6 @@ static enum ctl_exit read_identity(struct audit *a, struct audit_engine *e)
     if (response->node_status->cluster_id.len == LINK_CLUSTER_ID_SIZE &&
         response->node_status->shards >= 1 && response->node_status->shards <= SHARDS_MAX) {
         e->shards = response->node_status->shards;
-        e->has_shipments = format_has_rule(response->node_status->format, RULE_SHELF_IS_KNOWN);
         cluster_id_format(response->node_status->cluster_id.data, e->cluster_id);
     } else {
         ctl_say("the leader did not report the cluster id and the number of shards");

@@ -61,15 +61,12 @@ int64_t audit_read_pruned(const struct audit *a)
 {
     int64_t most = 0;
     for (size_t i = 0; i < a->servers.known.count; i++) {
-        PGconn *c = a->servers.connections[i];
-        if (audit_has(c, "pruned", NULL)) {
-            PGresult *rows = PQexec(
-                c, "SELECT greatest(outbox_through, (to_jsonb(p) ->> 'gone_through')::bigint)"
-                   " FROM holdfast.pruned p");
-            int64_t through = PQntuples(rows) == 1 ? audit_number(rows, 0, 0) : 0;
-            most = through > most ? through : most;
-            PQclear(rows);
-        }
+        PGresult *rows =
+            PQexec(a->servers.connections[i],
+                   "SELECT greatest(outbox_through, gone_through) FROM holdfast.pruned");
+        int64_t through = PQntuples(rows) == 1 ? audit_number(rows, 0, 0) : 0;
+        most = through > most ? through : most;
+        PQclear(rows);
     }
     return most;
 }

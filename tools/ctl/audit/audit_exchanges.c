@@ -157,7 +157,7 @@ static void judge_all(struct audit *a, const struct audit_engine *e, const struc
 void audit_exchanges(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
     uint64_t pruned_index = 0;
-    if (!audit_has(c, "orders", "paid_with") || !read_pruned_index(a, c, &pruned_index)) {
+    if (!read_pruned_index(a, c, &pruned_index)) {
         return;
     }
     PGresult *rows = audit_query(a, c, "exchanges", CHAINS_SQL);

@@ -1,8 +1,8 @@
 /* The ledger of stock against itself and the engine: every unit that came or went is explained. See audit.h.
  *
  * An entry has the units received right after it. So they must follow from the entry before, and the last
- * entry has what the engine has now. What came before the first entry is not known: the ledger is younger
- * than format 1. */
+ * entry has what the engine has now. What came before the first entry is not known: the first release
+ * kept no ledger. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,9 +12,6 @@
 
 void audit_ledger(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
-    if (!audit_has(c, "stock_changes", NULL)) {
-        return;
-    }
     PGresult *rows = audit_query(
         a, c, "stock ledger",
         "WITH l AS (SELECT sku, change, received,"

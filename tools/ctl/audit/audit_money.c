@@ -7,9 +7,8 @@
 #include "tools/ctl/audit/audit.h"
 #include "tools/ctl/postgres/postgres.h"
 
-/* Rows of reports that were corrected are of no other money: the payment has a row of its own. A schema of
- * before payments could be returned has no such column: to_jsonb gives NULL. */
-#define NOT_CORRECTED "to_jsonb(p) ->> 'returned_by' IS DISTINCT FROM 'corrected'"
+/* Rows of reports that were corrected are of no other money: the payment has a row of its own. */
+#define NOT_CORRECTED "p.returned_by IS DISTINCT FROM 'corrected'"
 
 static void check_payments(struct audit *a, PGconn *c)
 {
@@ -42,11 +41,11 @@ static void check_payments(struct audit *a, PGconn *c)
 /* Payments without an amount that could be added: no sum has them. */
 static void tell_unreadable(struct audit *a, PGconn *c)
 {
-    PGresult *rows = audit_query(
-        a, c, "money",
-        "SELECT currency, count(*), count(*) FILTER (WHERE to_jsonb(p) ->> 'returned_at' IS NULL)"
-        " FROM holdfast.payments p WHERE currency = '" CURRENCY_UNREADABLE "' AND " NOT_CORRECTED
-        " GROUP BY currency");
+    PGresult *rows =
+        audit_query(a, c, "money",
+                    "SELECT currency, count(*), count(*) FILTER (WHERE p.returned_at IS NULL)"
+                    " FROM holdfast.payments p WHERE currency = '" CURRENCY_UNREADABLE
+                    "' AND " NOT_CORRECTED " GROUP BY currency");
     for (int i = 0; rows != NULL && i < PQntuples(rows); i++) {
         audit_verdict(a, "money", "unreadable", AUDIT_GOOD,
                       "%" PRId64 " payments whose amount or currency could not be read, %" PRId64
@@ -59,20 +58,17 @@ static void tell_unreadable(struct audit *a, PGconn *c)
 /* Money taken - money returned = what the paid orders cost, and what is still to be returned. */
 static void check_money(struct audit *a, PGconn *c)
 {
-    bool parts = audit_has(c, "order_lines", "refunded"),
-         pruned = audit_has(c, "pruned_orders", NULL);
-    char sql[2000];
-    snprintf(
-        sql, sizeof sql,
+    static const char sql[] =
         "WITH p AS ("
         " SELECT p.currency, p.amount, p.outcome = 'paid' AS kept,"
-        "  CASE WHEN p.outcome IN ('paid', 'refund_due') THEN coalesce(%s, 0)"
-        "   ELSE coalesce((to_jsonb(p) ->> 'refunded_amount')::bigint, 0) END AS refunded,"
-        "  p.outcome <> 'paid' AND (to_jsonb(p) ->> 'returned_at' IS NOT NULL"
+        "  CASE WHEN p.outcome IN ('paid', 'refund_due') THEN coalesce(o.refunded_amount, 0)"
+        "   ELSE coalesce(p.refunded_amount, 0) END AS refunded,"
+        "  p.outcome <> 'paid' AND (p.returned_at IS NOT NULL"
         "   OR (p.outcome = 'refund_due' AND coalesce(o.status = 'refunded', false))) AS back"
         " FROM holdfast.payments p"
         " LEFT JOIN holdfast.orders o ON o.id = p.order_id AND o.shard = p.shard"
-        " WHERE " NOT_CORRECTED "%s),"
+        " WHERE " NOT_CORRECTED
+        " UNION ALL SELECT currency, taken, true, returned, false FROM holdfast.pruned_payments),"
         " money AS ("
         " SELECT currency, sum(amount) AS taken,"
         "  sum(CASE WHEN back THEN amount ELSE refunded END) AS returned,"
@@ -80,18 +76,13 @@ static void check_money(struct audit *a, PGconn *c)
         " FROM p GROUP BY currency),"
         " orders AS ("
         " SELECT currency, sum(amount) AS paid FROM ("
-        "  SELECT currency, amount%s AS amount FROM holdfast.orders WHERE status = 'paid'%s) x"
+        "  SELECT currency, amount - refunded_amount AS amount FROM holdfast.orders"
+        "  WHERE status = 'paid' UNION ALL"
+        "  SELECT currency, amount - refunded_amount FROM holdfast.pruned_orders"
+        "  WHERE status = 'paid') x"
         " GROUP BY currency)"
         " SELECT currency, coalesce(taken, 0), coalesce(returned, 0), coalesce(due, 0),"
-        " coalesce(paid, 0) FROM money FULL JOIN orders USING (currency) ORDER BY currency",
-        parts ? "o.refunded_amount" : "CASE WHEN o.status = 'refunded' THEN o.amount END",
-        pruned ? " UNION ALL SELECT currency, taken, true, returned, false FROM "
-                 "holdfast.pruned_payments"
-               : "",
-        parts ? " - refunded_amount" : "",
-        pruned ? " UNION ALL SELECT currency, amount - refunded_amount FROM holdfast.pruned_orders"
-                 " WHERE status = 'paid'"
-               : "");
+        " coalesce(paid, 0) FROM money FULL JOIN orders USING (currency) ORDER BY currency";
     PGresult *rows = audit_query(a, c, "money", sql);
     for (int i = 0; rows != NULL && i < PQntuples(rows); i++) {
         int64_t taken = audit_number(rows, i, 1), returned = audit_number(rows, i, 2),
@@ -114,9 +105,6 @@ static void check_money(struct audit *a, PGconn *c)
 /* Says how many orders are gone, and until when they were placed: the sums above count them. */
 static void tell_pruned_orders(struct audit *a, PGconn *c)
 {
-    if (!audit_has(c, "pruned_orders", NULL)) {
-        return;
-    }
     PGresult *rows =
         audit_query(a, c, "pruned orders",
                     "SELECT to_char(max(last_created_at) AT TIME ZONE 'UTC', " POSTGRES_RFC3339

@@ -31,20 +31,6 @@ PGresult *audit_query(struct audit *a, PGconn *first, const char *check, const c
     return audit_merge(answers, a->servers.known.count);
 }
 
-bool audit_has(PGconn *c, const char *table, const char *column)
-{
-    const char *const values[] = {table,
-                                  column != NULL ? column : "ctid"}; /* every table has that */
-    PGresult *rows = PQexecParams(
-        c,
-        "SELECT FROM pg_attribute WHERE attrelid = to_regclass('holdfast.' || $1::text) AND "
-        "attname = $2::text",
-        2, NULL, values, NULL, NULL, 0);
-    bool there = PQresultStatus(rows) == PGRES_TUPLES_OK && PQntuples(rows) == 1;
-    PQclear(rows);
-    return there;
-}
-
 int64_t audit_number(const PGresult *rows, int row, int column)
 {
     return strtoll(PQgetvalue(rows, row, column), NULL, 10);
@@ -92,18 +78,13 @@ static bool add_held(const struct known_skus *skus, struct held *held, const PGr
 
 static void check_stock_sums(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
-    char sql[640];
-    snprintf(sql, sizeof sql,
-             "SELECT sku, sum(units) FILTER (WHERE status = 'pending_payment'),"
-             " sum(units) FILTER (WHERE status = 'paid') FROM ("
-             " SELECT l.sku, o.status, l.quantity%s AS units"
-             " FROM holdfast.order_lines l JOIN holdfast.orders o ON o.id = l.order_id AND "
-             "o.shard = l.shard%s) x"
-             " GROUP BY sku ORDER BY sku COLLATE \"C\"",
-             audit_has(c, "order_lines", "refunded") ? " - l.refunded" : "",
-             audit_has(c, "pruned_orders", NULL)
-                 ? " UNION ALL SELECT sku, status, quantity - refunded FROM holdfast.pruned_lines"
-                 : "");
+    static const char sql[] =
+        "SELECT sku, sum(units) FILTER (WHERE status = 'pending_payment'),"
+        " sum(units) FILTER (WHERE status = 'paid') FROM ("
+        " SELECT l.sku, o.status, l.quantity - l.refunded AS units FROM holdfast.order_lines l"
+        " JOIN holdfast.orders o ON o.id = l.order_id AND o.shard = l.shard"
+        " UNION ALL SELECT sku, status, quantity - refunded FROM holdfast.pruned_lines) x"
+        " GROUP BY sku ORDER BY sku COLLATE \"C\"";
     PGresult *rows = audit_query(a, c, "stock by SKU", sql);
     if (rows == NULL) {
         return;

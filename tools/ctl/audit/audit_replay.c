@@ -204,8 +204,6 @@ static bool replay_rights(struct audit *a, struct audit_engine *e)
  * the previous event, which for a recalled order can be weeks old; pruning keeps the last event of each order. */
 static PGresult *query_stock(struct audit *a, const struct audit_engine *e)
 {
-    PGconn *c = a->servers.connections[0];
-    bool has_refunds = audit_has(c, "order_lines", "refunded");
     struct text sql = begin_query(e);
     text_appendf(
         &sql,
@@ -215,9 +213,11 @@ static PGresult *query_stock(struct audit *a, const struct audit_engine *e)
         "  payload ->> 'status' AS status,"
         "  lag(payload ->> 'status') OVER (PARTITION BY changed.id ORDER BY sequence)"
         "  AS status_before"
-        "  FROM holdfast.%s JOIN changed USING (aggregateid) WHERE " ORDER_EVENT "),"
+        "  FROM holdfast.events JOIN changed USING (aggregateid) WHERE " ORDER_EVENT "),"
         " steps AS (SELECT h.id, l.line, h.sequence, l.sku, h.log_index, h.status, h.status_before,"
-        "  l.quantity%s AS units_left, %s AS refunded_now"
+        "  l.quantity - l.refunded AS units_left,"
+        "  coalesce((h.payload -> 'lines' -> (l.line - 1) ->> 'refunded_now')::integer,"
+        "   CASE h.type WHEN 'order.refunded' THEN l.quantity ELSE 0 END) AS refunded_now"
         "  FROM history h JOIN holdfast.order_lines l ON l.order_id = h.id AND l.shard = h.shard"
         "  WHERE h.sequence >= %" PRIu64 " AND h.sequence < %" PRIu64 "),"
         " held AS (SELECT *, units_left + sum(refunded_now)"
@@ -235,10 +235,6 @@ static PGresult *query_stock(struct audit *a, const struct audit_engine *e)
         "  WHERE payload ? 'shipment_cause')"
         " SELECT sku, log_index::text, sum(reserved), sum(sold), sum(received), sum(shipped)"
         " FROM moves GROUP BY sku, log_index",
-        audit_has(c, "last_events", NULL) ? "events" : "outbox", has_refunds ? " - l.refunded" : "",
-        has_refunds ? "coalesce((h.payload -> 'lines' -> (l.line - 1) ->> 'refunded_now')::integer,"
-                      " CASE h.type WHEN 'order.refunded' THEN l.quantity ELSE 0 END)"
-                    : "0",
         e->events_before, e->events_end);
     return run_query(a, "stock by SKU", &sql);
 }

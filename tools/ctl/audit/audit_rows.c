@@ -232,49 +232,32 @@ static void judge_totals(struct audit *a, const struct comparison *c)
 /* Opens the cursor. False after a red verdict. */
 static bool declare_orders(struct audit *a, PGconn *connection)
 {
-    bool has_refunds = audit_has(connection, "order_lines", "refunded");
-    bool has_extras = audit_has(connection, "orders", "extras");
     struct text sql = TEXT_INIT, texts = TEXT_INIT;
     for (int i = ORDER_TEXT_REFERENCE + 1; i < ORDER_TEXT_COUNT; i++) {
-        if (audit_has(connection, "orders", order_text_rules[i].name)) {
-            text_appendf(&texts, " || coalesce(' ' || o.%s, '')", order_text_rules[i].name);
-        }
+        text_appendf(&texts, " || coalesce(' ' || o.%s, '')", order_text_rules[i].name);
     }
     text_appendf(
         &sql,
         "DECLARE audit_orders NO SCROLL CURSOR FOR"
         " SELECT o.id, o.shard, o.status::text, o.version, o.amount, o.created_index,"
-        " o.currency, o.sale_id, o.user_id, coalesce(l.lines, ''), %s,"
-        " (extract(epoch FROM o.pay_by) * 1000)::bigint || ' ' || %s%s%s%s, l.goods%s, l.shipped"
-        " FROM holdfast.orders o LEFT JOIN ("
+        " o.currency, o.sale_id, o.user_id, coalesce(l.lines, ''),"
+        " CASE WHEN o.status = 'paid' AND (o.refunded_amount > 0 OR l.refunded > 0)"
+        "  THEN o.refunded_amount || ' ' || l.refunds ELSE '' END,"
+        " (extract(epoch FROM o.pay_by) * 1000)::bigint || ' ' || coalesce(o.reference, '')%s"
+        "  || CASE WHEN o.replaces IS NOT NULL OR o.replaced_by IS NOT NULL OR o.rehearsal"
+        "   THEN ' ' || coalesce(o.replaces, 0) || '<' || coalesce(o.replaced_by, 0) ||"
+        "   CASE WHEN o.rehearsal THEN ' rehearsal' ELSE '' END ELSE '' END || %s,"
+        " l.goods + CASE WHEN o.extras IS NULL THEN 0 ELSE (SELECT"
+        "  coalesce(sum((x ->> 'amount')::bigint), 0) FROM jsonb_array_elements(o.extras) x) END,"
+        " l.shipped FROM holdfast.orders o LEFT JOIN ("
         "   SELECT order_id, shard, sum(quantity::numeric * unit_price) AS goods,"
-        "   string_agg(sku || '=' || quantity || '@' || unit_price, ' ' ORDER BY line) AS lines%s,"
-        "   %s AS shipped"
-        "   FROM holdfast.order_lines GROUP BY order_id, shard"
+        "   string_agg(sku || '=' || quantity || '@' || unit_price, ' ' ORDER BY line) AS lines,"
+        "   sum(refunded) AS refunded, string_agg(refunded::text, ',' ORDER BY line) AS refunds,"
+        "   CASE WHEN bool_or(shipped <> 0) THEN string_agg(shipped::text, ',' ORDER BY line) END"
+        "   AS shipped FROM holdfast.order_lines GROUP BY order_id, shard"
         " ) l ON l.order_id = o.id AND l.shard = o.shard"
         " ORDER BY o.id, o.shard",
-        has_refunds ? "CASE WHEN o.status = 'paid' AND (o.refunded_amount > 0 OR l.refunded > 0)"
-                      " THEN o.refunded_amount || ' ' || l.refunds ELSE '' END"
-                    : "''",
-        audit_has(connection, "orders", "reference") ? "coalesce(o.reference, '')" : "''",
-        text_cstring(&texts),
-        audit_has(connection, "orders", "replaced_by")
-            ? " || CASE WHEN o.replaces IS NOT NULL OR o.replaced_by IS NOT NULL OR o.rehearsal "
-              "THEN"
-              " ' ' || coalesce(o.replaces, 0) || '<' || coalesce(o.replaced_by, 0) ||"
-              " CASE WHEN o.rehearsal THEN ' rehearsal' ELSE '' END ELSE '' END"
-            : "",
-        has_extras ? " || " AUDIT_TOTAL_SQL("o.extras", "o.paid_with", "o.payment_pending") : "",
-        has_extras ? " + CASE WHEN o.extras IS NULL THEN 0 ELSE (SELECT coalesce(sum("
-                     "(x ->> 'amount')::bigint), 0) FROM jsonb_array_elements(o.extras) x) END"
-                   : "",
-        has_refunds ? ", sum(refunded) AS refunded,"
-                      " string_agg(refunded::text, ',' ORDER BY line) AS refunds"
-                    : "",
-        audit_has(connection, "order_lines", "shipped")
-            ? "CASE WHEN bool_or(shipped <> 0) THEN string_agg(shipped::text, ',' ORDER BY line) "
-              "END"
-            : "''");
+        text_cstring(&texts), AUDIT_TOTAL_SQL("o.extras", "o.paid_with", "o.payment_pending"));
     PGresult *declared = PQexec(connection, text_cstring(&sql));
     text_close(&sql);
     text_close(&texts);

@@ -60,9 +60,6 @@ static void compare_sums(struct audit *a, const struct known_skus *skus, PGconn 
 
 void audit_shipments(struct audit *a, const struct audit_engine *e, PGconn *c)
 {
-    if (!e->has_shipments) {
-        return;
-    }
     compare_sums(a, &e->skus, c, "shipped by SKU", ORDER_LINES_SQL);
     compare_sums(a, &e->skus, c, "shipment ledger", LEDGER_SQL);
 }

@@ -29,8 +29,8 @@
 static const struct ctl_command rows[] = {
     {"migrate up", "create or upgrade the PostgreSQL schema",
      "Creates the schema in a new database, or upgrades an existing schema to the current\n"
-     "version. The nodes can continue to write during the upgrade. Migrations are never\n"
-     "reverted.",
+     "version. While the schema is too old for the nodes, they keep selling and their events\n"
+     "wait in memory. They resume writing by themselves. Migrations are never reverted.",
      "holdfastctl migrate up --postgres-url postgresql://holdfast@db1/shop\n",
      OPTIONS(POSTGRES_SERVERS), .role = CTL_OPERATOR, .run = migrations_up},
     {"migrate status", "show which migrations are applied",
@@ -83,9 +83,8 @@ static const struct ctl_command rows[] = {
      "writing from the oldest event that it still has. Rows are then recreated for the orders,\n"
      "eligibilities and payments to refund that are still in the cluster's memory.\n"
      "\n"
-     "The cluster also records the loss, if its data format can. Rows of older orders may be\n"
-     "outdated, so such an order then gives back units only with --accept-outdated. If you\n"
-     "accepted a loss in an older format, run this command again after the raise.\n"
+     "The cluster also records the loss. Rows of older orders may be outdated, so such an\n"
+     "order then gives back units only with --accept-outdated.\n"
      "\n"
      "The command needs the same database permissions as 'migrate up'. If it is interrupted,\n"
      "run it again.",

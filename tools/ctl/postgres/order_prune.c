@@ -239,26 +239,20 @@ static void hint_outbox(const struct pruning *p)
              outbox_age, order_age);
 }
 
-/* Counts the orders of the period whose imported shipment is still in the outbox. Older schemas have no shipments. */
+/* Counts the orders of the period whose imported shipment is still in the outbox. */
 static enum ctl_exit count_imported(struct pruning *p, PGconn *c, json_int_t *orders)
 {
     char end[24];
     const char *const values[] = {end};
-    json_t *schema = NULL, *found = NULL;
+    json_t *found = NULL;
     snprintf(end, sizeof end, "%" PRIu64, order_id_make(p->before_index, 0, 0));
-    enum ctl_exit rv = prune_run(
-        p->ctl, c, "SELECT to_regclass('holdfast.shipments') IS NOT NULL AS has_shipments", NULL, 0,
-        true, &schema);
-    if (rv == CTL_OK && json_is_true(json_object_get(schema, "has_shipments"))) {
-        rv = prune_run(p->ctl, c,
-                       "SELECT count(DISTINCT order_id) AS orders FROM holdfast.shipments "
-                       "WHERE order_id < $1 AND cause = 'import' "
-                       "AND log_index >= (SELECT x.log_index FROM holdfast.outbox x ORDER BY "
-                       "x.sequence LIMIT 1)",
-                       values, ARRAY_COUNT(values), true, &found);
-    }
+    enum ctl_exit rv =
+        prune_run(p->ctl, c,
+                  "SELECT count(DISTINCT order_id) AS orders FROM holdfast.shipments"
+                  " WHERE order_id < $1 AND cause = 'import' AND log_index >="
+                  " (SELECT x.log_index FROM holdfast.outbox x ORDER BY x.sequence LIMIT 1)",
+                  values, ARRAY_COUNT(values), true, &found);
     *orders += integer(found, "orders");
-    json_decref(schema);
     json_decref(found);
     return rv;
 }

@@ -130,11 +130,9 @@ static bool is_unmigrated(PGconn *c)
                        "SELECT FROM pg_class WHERE oid = to_regclass('holdfast.schema_migrations')"
                        " AND has_table_privilege(oid, 'SELECT')",
                        nullptr, nullptr, 0) != 1) {
-        return postgres_value(c, "SELECT WHERE to_regclass($1) IS NULL", SCHEMA_SERVED_TABLE,
-                              nullptr, 0) == 1;
+        return postgres_value(c, SCHEMA_IS_OLDER_SQL, nullptr, nullptr, 0) == 1;
     }
-    return postgres_value(c, "SELECT max(version) FROM holdfast.schema_migrations", nullptr,
-                          version, sizeof version) == 1 &&
+    return postgres_value(c, SCHEMA_VERSION_SQL, nullptr, version, sizeof version) == 1 &&
            strtoul(version, nullptr, 10) < SCHEMA_SERVED;
 }
 

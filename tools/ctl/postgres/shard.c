@@ -166,8 +166,7 @@ static enum ctl_exit lock_servers(struct ctl_servers *s, uint32_t *shards)
         enum ctl_exit rv = CTL_OK;
         if (!there) {
             ctl_say("no node has written to the PostgreSQL server '%s' yet", name);
-            ctl_hint(
-                "holdfastctl migrate up, then add the server to the nodes' postgres-servers-file");
+            ctl_hint("add the server to the nodes' postgres-servers-file");
             rv = CTL_REFUSED;
         } else if (PQgetvalue(r, 0, 0)[0] != 't') {
             ctl_say("another shard move is in progress");

@@ -63,13 +63,13 @@ static enum ctl_exit check_sale(struct ctl *ctl, const Holdfast__Sale *sale, con
             "waiting line entry in the sale %s, which close%s at %s; nothing was changed",
             sale->id, over ? "d" : "s", closes);
     if (!over && sale->phase == SALE_CLOSED) {
-        ctl_say("the sale was closed by hand; from data format 8 on, you can shorten the wait "
-                "with: holdfastctl sale put --closes now -- %s",
+        ctl_say("the sale was closed by hand; you can shorten the wait with: "
+                "holdfastctl sale put --closes now -- %s",
                 shell_word(sale->id));
     }
     ctl_hint("the same command 24 h after that time (--idempotency-retention of the nodes), and "
-             "as long after the last change of the user's orders in it, or of any of its orders "
-             "before data format 7: holdfastctl order list --sale %s",
+             "as long after the last change of the user's orders in it: "
+             "holdfastctl order list --sale %s",
              shell_word(sale->id));
     ctl_free(response);
     return CTL_REFUSED;

@@ -45,21 +45,13 @@ void user_log_name_credentials(struct ctl *ctl, const char *user)
     json_decref(valid);
 }
 
-/* Of the entries that the nodes keep. */
-struct findings {
-    size_t named; /* they name the person in one of the given roles */
-    size_t staff; /* they name the person as staff */
-    size_t
-        harmed; /* erasing staff of that name changes a text in them that is not about the person */
-};
-
-static enum ctl_exit scan(struct ctl *ctl, const char *user, unsigned as, struct findings *found)
+enum ctl_exit user_log_count(struct ctl *ctl, const char *user, unsigned as, size_t *count)
 {
     Holdfast__ListAuditLog body = HOLDFAST__LIST_AUDIT_LOG__INIT;
     struct ctl_pages pages = {
         .question = {HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG, &body, CLIENT_TARGET_LEADER}};
     size_t seen = 0;
-    *found = (struct findings){0};
+    *count = 0;
     while (seen < NODE_ENTRIES && ctl_next_page(ctl, &pages)) {
         for (size_t i = 0; i < pages.count && seen < NODE_ENTRIES; i++, seen++) {
             const Holdfast__AuditEntry *e = pages.items[i];
@@ -67,47 +59,15 @@ static enum ctl_exit scan(struct ctl *ctl, const char *user, unsigned as, struct
                                                str_from(e->person), str_from(e->about)};
             bool staff = (as & PERSON_STAFF) != 0 && person_is_staff_in(&entry, str_from(user));
             bool buyer = (as & PERSON_BUYER) != 0 && strcmp(e->user, user) == 0;
-            found->named += staff || buyer ? 1 : 0;
-            found->staff += staff ? 1 : 0;
-            found->harmed += person_format_4_harms(&entry, str_from(user)) ? 1 : 0;
+            *count += staff || buyer ? 1 : 0;
         }
     }
     ctl_free(pages.page);
     return pages.rv;
 }
 
-enum ctl_exit user_log_count(struct ctl *ctl, const char *user, unsigned as, size_t *count)
-{
-    struct findings found;
-    enum ctl_exit rv = scan(ctl, user, as, &found);
-    *count = found.named;
-    return rv;
-}
-
 enum ctl_exit user_log_forget(struct ctl *ctl, const char *user, const char *pseudonym, unsigned as)
 {
-    struct findings found = {0};
-    Holdfast__Response *response;
-    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    /* Format 4 also renames texts that are not about the person: see person_format_4_renames. */
-    bool can_harm = (as & PERSON_STAFF) != 0 && response->node_status->format < 5;
-    ctl_free(response);
-    rv = can_harm ? scan(ctl, user, as, &found) : CTL_OK;
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    if (found.harmed > 0 && found.staff > 0) {
-        ctl_say("in the nodes' copy of the audit log, the name is also replaced in %zu entries "
-                "where an unrelated value ends in /%s",
-                found.harmed, user);
-    } else if (found.harmed > 0 && (as & PERSON_BUYER) != 0) {
-        as = PERSON_BUYER; /* no entry names such staff */
-    } else if (found.harmed > 0) {
-        user = pseudonym; /* changes no entry, but the erasure still gets its own */
-    }
     struct command command = {.kind = COMMAND_AUTHOR_ERASE};
     command.author_erase.person = str_from(user);
     command.author_erase.pseudonym = str_from(pseudonym);

@@ -313,14 +313,13 @@ static json_t *merge_sinks(const struct ctl_servers *s, json_t *rows)
     " to_char(rotated_at AT TIME ZONE 'UTC', " POSTGRES_RFC3339 ") AS rotated_at,"                 \
     " to_char(created_at AT TIME ZONE 'UTC', " POSTGRES_RFC3339 ") AS created_at"
 
-/* Says nothing if the schema is older, or if the role may not read the table. */
+/* Says nothing if the role may not read the table. */
 static void warn_if_suspect(const struct ctl_servers *s)
 {
     for (size_t i = 0; i < s->known.count; i++) {
         if (s->connections[i] != NULL &&
             postgres_value(s->connections[i],
-                           "SELECT FROM holdfast.cluster c"
-                           " WHERE to_jsonb(c) ->> 'sinks_suspect_since' IS NOT NULL",
+                           "SELECT FROM holdfast.cluster WHERE sinks_suspect_since IS NOT NULL",
                            NULL, NULL, 0) > 0) {
             ctl_say("warning: %s", CLUSTER_SINKS_SUSPECT);
             return;
