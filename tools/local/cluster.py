@@ -88,7 +88,7 @@ class Cluster(Holdfastctl):
     def __init__(self, build, nodes=3, node_options=(), gateway=True, gateway_options=(), folder=None, secrets=None,
                  cluster_key=False, https=False, shop_key=False, holdfastd=None):
         """folder, secrets, cluster_key: as Stage's. https: the gateway has a certificate of stage.authority.
-        shop_key: there is an API key with the role shop, which gateways of earlier releases reject.
+        shop_key: there is an API key with the role shop.
         holdfastd: another program for the nodes than that of the build."""
         build = pathlib.Path(build).resolve()
         super().__init__(programs.path(build, "holdfastctl"))

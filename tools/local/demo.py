@@ -153,8 +153,8 @@ class Demo(Directory):
                      f"{', '.join(map(str, places))}", "ninja -C build, or holdfastctl demo up --bin DIR")
 
     def choose_keys(self) -> None:
-        """Changes to the cluster key if --bin or --node-config requires it."""
-        if self.link_keys().cluster_key or not needs_cluster_key(self.program("holdfastd"), self.node_settings()):
+        """Changes to the cluster key if --node-config requires it."""
+        if self.link_keys().cluster_key or not needs_cluster_key(self.node_settings()):
             return
         if any(self.is_up(f"node-{n['id']}") for n in self.state["nodes"]):
             say("the demo keeps its root key until all of its nodes are stopped")
@@ -230,7 +230,7 @@ class Demo(Directory):
         """What is said once to a cluster that is ready."""
         if not self.databases():
             known = self.ctl("cluster", "database") or {}
-            if known.get("format", 0) >= 2 and known["database"] != "none":
+            if known and known["database"] != "none":
                 self.must("cluster", "database", "none", "--yes")  # else it stops selling when the queue of events is full
         elif SECOND in self.state and not self.state[SECOND].get("shared"):
             shards = len(self.ctl("shard", "list"))

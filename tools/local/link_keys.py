@@ -9,11 +9,9 @@ Credentials are derived here as in proto/credential.c, so that a gateway can be 
 import hashlib
 import os
 import re
-import subprocess
 from collections.abc import Iterable
 
 import programs
-from processes import PATIENCE_S
 
 ADMIN = "admin/local"  # the credential of holdfastctl
 KEY_SETTING = re.compile(r"\s*(--)?(root|cluster)[-_]key[-_]file\b", re.IGNORECASE)
@@ -26,17 +24,10 @@ def credential_text(root_key: bytes, name: str) -> str:
     return f"{name} {derive('holdfast root key', '')[:8]} {derive('holdfast credential', name)}\n"
 
 
-def needs_cluster_key(node_program: str, settings: Iterable[str]) -> bool:
-    """Whether a cluster cannot be given a root key: the user's settings (options, or lines of a configuration file) name a
-    key file, or the node program is too old to have --root-key-file."""
-    if any(map(KEY_SETTING.match, settings)):
-        return True
-    try:
-        usage = subprocess.run([node_program, "--help"], stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE_S,
-                               check=False).stdout
-    except (OSError, subprocess.TimeoutExpired):
-        return False  # starting the node reports what is wrong with the program
-    return b"--cluster-key-file" in usage and b"--root-key-file" not in usage
+def needs_cluster_key(settings: Iterable[str]) -> bool:
+    """Whether a cluster cannot be given a root key, because the user's settings (options, or lines of a configuration file)
+    name a key file."""
+    return any(map(KEY_SETTING.match, settings))
 
 
 class LinkKeys:
