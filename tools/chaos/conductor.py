@@ -151,8 +151,7 @@ class Conductor:
         self.bring_up()
         self.history = history.Writer(self.out / "history.jsonl")
         self.load = self.make_load()
-        for text in self.load.prepare() or ():
-            self.leave_out(text)
+        self.load.prepare()
 
     def require_libraries(self) -> None:
         """A missing package can be installed, so it is no reason to leave faults out and still report a good run."""

@@ -23,7 +23,6 @@ from typing import Any
 
 import collect
 import drill_rush
-import workload_shop
 from conductor import Conductor, write_json
 from drill_rush import Rush
 
@@ -62,7 +61,7 @@ class Drill(Conductor):
         self.snapshot = self.stand.path("shop.snapshot")
         self.service = self.stand.helper("backup")
         self.seen: dict[str, Any] = {"survives": self.plan.survives}  # becomes final.json
-        load = Rush(self.stand.stage, self.plan.seed, self.history, workload_shop.read_format(self.stand))
+        load = Rush(self.stand.stage, self.plan.seed, self.history)
         self.seen["parts"] = load.parts
         return load
 
@@ -108,7 +107,7 @@ class Drill(Conductor):
 
     def rush_for(self, seconds: float) -> None:
         since, end = self.history.now(), self.elapsed() + seconds
-        self.wait("every kind of call succeeds", lambda: all(self.load.answered(op, since, "OK") for op in self.load.ops))
+        self.wait("every kind of call succeeds", lambda: all(self.load.answered(op, since, "OK") for op in drill_rush.OPS))
         self.wait_until(end)
 
     # ---- the disaster ----

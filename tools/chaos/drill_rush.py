@@ -19,9 +19,6 @@ is gone or on hold. Only payments are sent again, as a payment platform does. Th
     adjust    sku, delta, key (also the reason)
     price     sku, price
     deny      user
-
-Extras, exchanges, SKUs with parts and the hold of the waiting line need data format 5, and are left out without it.
-From format 6 on, buyers also wait for a kit.
 """
 from __future__ import annotations
 
@@ -43,6 +40,8 @@ RUSH, QUEUE, REST = "rush", "queue", "rest"  # the sales; the crowd buys what is
 UNITS = {"plenty": 1_000_000, "scarce": 60, "queued": 10, "spare": 1_000_000}
 PARTS = {"kit": [["spare", 1], ["plenty", 2]], "reduced": [["scarce", 1]]}
 QUEUED_KITS = {"bundle": [["spare", 2], ["queued", 1]]}
+ALL_PARTS = {**PARTS, **QUEUED_KITS}
+QUEUED = ["queued", *QUEUED_KITS]  # what buyers wait for
 PRICE = 250
 FIXED_PRICES = {"spare": PRICE, "kit": 700, "reduced": 150}  # of what orders are exchanged for
 LINE_HOLD_MS = 300
@@ -50,8 +49,8 @@ PAYMENT_TIMEOUT_S = 2
 BUYERS = 6
 PAUSE_S = 0.02
 WAITING_MAX = 20
-OPS = ("place", "enter", "read_turn", "pay", "cancel", "refund", "adjust", "price", "deny")
-NEWER_OPS = ("extras", "exchange", "kit")  # kit: an order of one
+OPS = ("place", "enter", "read_turn", "pay", "cancel", "refund", "adjust", "price", "deny",
+       "extras", "exchange", "kit")  # kit: an order of one
 
 
 @dataclasses.dataclass
@@ -88,13 +87,8 @@ def take(queue: collections.deque[Any]) -> Any:
 class Rush:
     """Has the methods of workload.Workload that the conductor calls."""
 
-    def __init__(self, stage: Stage, seed: int, past: history.Writer, data_format: int) -> None:
-        self.stage, self.seed, self.history, self.has_format_5 = stage, seed, past, data_format >= 5
-        self.ops = OPS + NEWER_OPS if self.has_format_5 else OPS
-        self.rush_parts = PARTS if self.has_format_5 else {}
-        queued_kits = QUEUED_KITS if data_format >= 6 else {}
-        self.parts = {**self.rush_parts, **queued_kits}
-        self.queued = ["queued", *queued_kits]  # what buyers wait for
+    def __init__(self, stage: Stage, seed: int, past: history.Writer) -> None:
+        self.stage, self.seed, self.history = stage, seed, past
         self.stopping, self.staff_stopping = threading.Event(), threading.Event()
         self.threads: list[threading.Thread] = []
         self.broken: list[str] = []
@@ -116,16 +110,15 @@ class Rush:
             self.stage.put_sku(sku, 0)
             if self.adjust(sku, units) is None:
                 raise RuntimeError(f"the stock of {sku} could not be added")
-        for sku, parts in self.parts.items():
+        for sku, parts in ALL_PARTS.items():
             self.stage.expect(201, "PUT", f"/v1/skus/{sku}", {"title": sku, "parts": as_lines(parts)}, who="admin",
                               listener="admin", headers={"If-None-Match": "*"})
 
         def offers(*skus: str) -> list[dict[str, Any]]:
             return [{"sku": sku, "unit_price": FIXED_PRICES.get(sku, PRICE), "units_per_order_max": 1_000_000} for sku in skus]
         short = {"payment_timeout_ms": PAYMENT_TIMEOUT_S * 1000, "late_payment": "accept_if_available"}
-        self.stage.put_sale(RUSH, [], offers=offers("plenty", "scarce", "spare", *self.rush_parts), **short)
-        hold = {"line_hold_ms": LINE_HOLD_MS} if self.has_format_5 else {}
-        self.stage.put_sale(QUEUE, [], offers=offers(*self.queued), allocation="line", **short, **hold)
+        self.stage.put_sale(RUSH, [], offers=offers("plenty", "scarce", "spare", *PARTS), **short)
+        self.stage.put_sale(QUEUE, [], offers=offers(*QUEUED), allocation="line", line_hold_ms=LINE_HOLD_MS, **short)
         self.stage.put_sale(REST, [], offers=offers(*UNITS), payment_timeout_ms=86_400_000)
 
     def start(self) -> None:
@@ -207,9 +200,9 @@ class Rush:
     def buyer_step(self, chance: random.Random) -> None:
         action = chance.choices(("place", "pay", "queue"), (4, 4, 2))[0]
         if action == "place":
-            with_parts = (["kit"], ["kit", "plenty"], ["reduced", "scarce"]) if self.parts else ()
+            with_parts = (["kit"], ["kit", "plenty"], ["reduced", "scarce"])
             skus = chance.choice((["plenty"], ["scarce"], ["plenty", "scarce"], *with_parts))
-            extras = draw_extras(chance) if self.has_format_5 and chance.random() < 0.3 else []
+            extras = draw_extras(chance) if chance.random() < 0.3 else []
             self.decide(chance, self.place(RUSH, [[sku, chance.randint(1, 3)] for sku in skus], extras))
         elif action == "pay":
             self.pay()
@@ -230,7 +223,7 @@ class Rush:
         if order is None:
             return
         self.last_order = order
-        if self.has_format_5 and not self.check_out(chance, order):
+        if not self.check_out(chance, order):
             return
         choice = chance.choices(("pay", "late", "cancel", "expire"), (5, 2, 2, 1))[0]
         if choice == "pay":
@@ -279,7 +272,7 @@ class Rush:
         path = f"/v1/sales/{QUEUE}/entries"
         if len(self.waiting) < WAITING_MAX:
             user = self.name("waiting")
-            lines: list[list[Any]] = [[chance.choice(self.queued), chance.choice((1, 1, 1, 2))]]
+            lines: list[list[Any]] = [[chance.choice(QUEUED), chance.choice((1, 1, 1, 2))]]
             request = self.as_backend("POST", path, {"user_id": user, **as_lines(lines)[0]})
             if self.record("enter", {"user": user, "lines": lines}, request) is not None:
                 self.waiting.append((user, lines))
@@ -304,7 +297,7 @@ class Rush:
         action = chance.choices(("refund", "adjust", "price", "deny", "exchange", "rest"), (3, 3, 1, 1, 4, 4))[0]
         if action == "refund":
             self.refund(chance)
-        elif action == "exchange" and self.has_format_5:
+        elif action == "exchange":
             self.exchange(chance)
         elif action == "adjust":
             self.adjust(chance.choice(list(UNITS)), chance.choice((-3, -1, 2, 5, 9)))
@@ -333,7 +326,7 @@ class Rush:
         if order is None:
             return
         holder, restock = order.holder or order.id, chance.random() < 0.6
-        keeps_lines = order.lines[0][0] in self.queued or chance.random() < 0.3
+        keeps_lines = order.lines[0][0] in QUEUED or chance.random() < 0.3
         lines = order.lines if keeps_lines else [[chance.choice(list(FIXED_PRICES)), chance.randint(1, 2)]]
         user = self.name("friend") if lines == order.lines or chance.random() < 0.2 else order.user
         request = {"user_id": user, "restock": restock, "waive_difference": True}

@@ -29,7 +29,7 @@ Fields of a call, by op (what HTTP needs and checkers ask, nothing more):
 A `refund` may have shipped. A `read_sku` that has with_shelf also returns missing, shipped, on_hand and stock_version.
 `place` and `pay` may have extras too, and a cart may have prices {sku: unit price}.
 Every write has a key, and perhaps repeat_of (id of the call whose key it is).
-An `exchange` and a `dispute` also have format (the data format in force). An `exchange` has buyer if that user sends it with a token.
+An `exchange` has buyer if that user sends it with a token.
 A `progress` is a payment.pending or payment.failed event, and a `dispute` a payment.refunded event.
 
 Fields of a return: status (ok | refused | unknown), code ("OK", or the problem's), attempts, http,

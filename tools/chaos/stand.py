@@ -365,8 +365,7 @@ class Stand(Cluster):
         self.logs = str(logs or self.directory / "logs")
         if _chosen is None:
             self._make_directory()
-        cluster_key = _chosen is None and needs_cluster_key(str(programs.path(self.build, "holdfastd")),
-                                                            map(str, [*node_options, *gateway_options]))
+        cluster_key = _chosen is None and needs_cluster_key(map(str, [*node_options, *gateway_options]))
         super().__init__(build, nodes=0, folder=str(self.directory), gateway=False, gateway_options=gateway_options,
                          secrets=self.chosen.get("secrets"), cluster_key=cluster_key, https=https)
         self.once("secrets", self.stage.secrets)

@@ -54,7 +54,7 @@ MIXES = {
 MIXES["mixed"] = {name: sum(m.get(name, 0) for m in MIXES.values()) for mix in list(MIXES.values()) for name in mix}
 # Not a part of "mixed", because nobody but the warehouse may change the stock (workload_warehouse.py).
 MIXES["warehouse"] = {"buy": 1}
-# Nor is this one, because it needs data format 8 (workload_carts.py).
+# Nor is this one, because it needs a catalogue sale (workload_carts.py).
 MIXES["carts"] = {"place_cart": 8, "place_short": 2, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "adjust": 1,
                   "read_strong": 1, "read_order": 1}
 # Nor is this one, because it has its own checker (workload_returns.py).
@@ -101,7 +101,7 @@ class Workload:
         self.skus = [f"sku-{i}" for i in range(max(2, options.skus))]
         self.key_stem = f"{options.seed}-{int(time.time() * 1000):x}"
         self.threads = []
-        self.shop = None                     # what workload_shop.py sells, if the mix and the data format have it
+        self.shop = None                     # what workload_shop.py sells, if the mix has it
         self.warehouse = Warehouse(self.skus[:64], options.units, history) if options.kind == "warehouse" else None
         self.returns = workload_returns.Returns(self.skus) if options.kind == "returns" else None
         self.shipments = Shipments(self.skus[:64], options.units) if options.kind == "shipments" else None
@@ -111,7 +111,7 @@ class Workload:
     # ---- the life of it ----
 
     def prepare(self):
-        """Makes what is sold, and returns what it must leave out. Raises when it cannot."""
+        """Makes what is sold. Raises when it cannot."""
         client = Client(self, 0)
         self.history.note("setup", phase="setup")
         far = {"opens_at": "2020-01-01T00:00:00Z", "closes_at": "2120-01-01T00:00:00Z", "currency": CURRENCY}
@@ -131,18 +131,16 @@ class Workload:
                 (SALE_LIMITS, {"orders_per_user_max": 3, "units_per_user_max": 5, "payment_timeout_ms": 86_400_000,
                                "offers": offers(units_per_order_max=3, oversell_allowance=2)})):
             client.must("sale_put", sale=sale, definition={**far, "title": sale, **more})
-        if "shop" in MIXES[self.options.kind] and (data_format := workload_shop.read_format(self.cluster)) >= 5:
-            self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms, data_format)
+        if "shop" in MIXES[self.options.kind]:
+            self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms)
             self.shop.prepare(client.must, {**far, **short})
-        if self.returns:
-            workload_returns.raise_format(self.cluster)
         if self.options.kind in ("carts", "returns"):
-            workload_carts.prepare(self.cluster, client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
-        left_out = self.warehouse.prepare(self.cluster.stage) if self.warehouse else []
+            workload_carts.prepare(client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
+        if self.warehouse:
+            self.warehouse.prepare()
         if self.shipments:
-            left_out = self.shipments.prepare(self.cluster, client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
+            self.shipments.prepare(client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
         client.caller.close()
-        return left_out
 
     def start(self):
         """Starts the clients; returns at once."""

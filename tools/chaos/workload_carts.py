@@ -2,15 +2,10 @@
 import random
 from typing import Any
 
-from workload_shop import read_format
-
 SALE = "catalogue"
-FORMAT = 8
 
 
-def prepare(cluster: Any, client: Any, definition: dict[str, Any]) -> None:
-    if read_format(cluster) < FORMAT:
-        cluster.ctl("cluster", "format", "raise", "--to", str(FORMAT), "--confirm", str(FORMAT))
+def prepare(client: Any, definition: dict[str, Any]) -> None:
     client.must("sale_put", sale=SALE, definition={**definition, "catalogue": True})
 
 

@@ -13,17 +13,11 @@ from typing import Any, Optional
 import workload_carts
 from caller import OK, Attempt
 
-FORMAT = 9  # the first one that records a loss of PostgreSQL
 RETURN_AFTER_S = 3.0
 RETURN_SHARE = 0.5
 CURRENCY = "EUR"
 
 Call = tuple[str, dict[str, Any], Optional[Callable[[Attempt], None]]]  # the operation, its fields, and what learns the answer
-
-
-def raise_format(cluster: Any) -> None:
-    """Programs that lack the format refuse the raise. The run then shows what they do without it."""
-    cluster.ctl("cluster", "format", "raise", "--to", str(FORMAT), "--confirm", str(FORMAT), status=None)
 
 
 class Returns:

@@ -6,8 +6,6 @@ middle of a count. One more clerk plays fixed incidents, which chance would not 
 A clerk keeps the warehouse's rule: units are booked before they go onto the shelf, and taken off before they are booked
 out. In between they are in hand, where a count misses them. Every physical movement is a note in the history, and every step
 ends with a reading of the SKU. check/shipments.py compares the two.
-
-A cluster without shipments is not told of parcels, and gets the older form of count that its manual prescribes.
 """
 import collections
 import contextlib
@@ -17,12 +15,9 @@ import threading
 from typing import Any, Optional
 
 import workload_carts
-import workload_returns
 from caller import OK, REFUSED, Attempt
 from workload_returns import CURRENCY, Call
-from workload_shop import read_format
 
-FORMAT = 9  # The first one that has shipments.
 INCIDENT_SALE = "incidents"  # Its carts do not expire during a run.
 REST_S = 0.02
 RECENT_ORDERS = 8
@@ -43,14 +38,12 @@ class PaidOrder:
 class Shelf:
     """The physical units of one SKU, and what its clerk does with them. Only one thread uses it."""
 
-    def __init__(self, client: Any, sku: str, has_shipments: bool) -> None:
+    def __init__(self, client: Any, sku: str) -> None:
         self.client = client
         self.sku = sku
-        self.has_shipments = has_shipments
         self.on_shelf = 0
         self.incoming = 0  # Booked, but not yet on the shelf.
         self.parcel: Optional[tuple[PaidOrder, int]] = None  # Picked, but not yet booked out.
-        self.with_buyers = 0  # Posted, and not refunded since.
 
     def call(self, op: str, **fields: Any) -> Attempt:
         answer: Attempt = self.client.call(op, **fields)
@@ -61,7 +54,7 @@ class Shelf:
     def read(self) -> dict[str, Any]:
         """Repeats the read, because an outage can outlast one call."""
         while True:
-            answer = self.client.call("read_sku", sku=self.sku, consistency="strong", with_etag=True, with_shelf=True)
+            answer = self.client.call("read_sku", sku=self.sku, consistency="strong", with_shelf=True)
             if answer.kind == OK:
                 return dict(answer.fields)
             if self.client.w.giving_up.wait(0.1):
@@ -69,7 +62,6 @@ class Shelf:
 
     def move(self, what: str, **changes: int) -> None:
         self.on_shelf += changes.get("on_shelf", 0)
-        self.with_buyers += changes.get("with_buyers", 0)
         self.client.w.history.note(f"{self.sku}: {what}", shelf=self.sku, **changes)
 
     def book_delivery(self, units: int) -> None:
@@ -85,7 +77,7 @@ class Shelf:
 
     def pick(self, order: PaidOrder, units: int) -> None:
         """The order need not have these units left, as when a packing slip is printed twice. holdfast must then refuse."""
-        if self.parcel is None and 0 < units <= self.on_shelf and (self.has_shipments or units <= order.unshipped):
+        if self.parcel is None and 0 < units <= self.on_shelf:
             self.parcel = order, units
             self.move(f"{units} picked", on_shelf=-units, in_hand=units)
 
@@ -94,11 +86,7 @@ class Shelf:
             return
         order, units = self.parcel
         self.parcel = None
-        if self.has_shipments:
-            may_leave = self.call("ship", order=order.order_id, lines=[[self.sku, units]]).kind == OK
-        else:
-            may_leave = units <= order.unshipped
-        if may_leave:
+        if self.call("ship", order=order.order_id, lines=[[self.sku, units]]).kind == OK:
             order.unshipped -= units
             order.shipped += units
             self.move(f"{units} posted", in_hand=-units, with_buyers=units)
@@ -116,8 +104,7 @@ class Shelf:
         """Refunds one unit, which has either come back or was lost in the post."""
         if order.shipped == 0:
             return
-        fields = {"shipped": True} if self.has_shipments else {}
-        if self.call("refund", order=order.order_id, lines=[[self.sku, 1]], restock=is_returned, **fields).kind == OK:
+        if self.call("refund", order=order.order_id, lines=[[self.sku, 1]], restock=is_returned, shipped=True).kind == OK:
             order.shipped -= 1
             self.incoming += int(is_returned)
             self.move("1 returned" if is_returned else "1 lost in the post", with_buyers=-1, in_hand=int(is_returned))
@@ -133,19 +120,10 @@ class Shelf:
             self.call("write_off", sku=self.sku, units=units)
         self.read()
 
-    def begin_count(self) -> dict[str, Any]:
-        """Returns what count_units needs from before the counting."""
-        reading = self.read()
-        return {**reading, "with_buyers": self.with_buyers}
-
     def count_units(self, reading: dict[str, Any]) -> dict[str, Any]:
-        """Returns the fields for report_count."""
+        """Returns the fields for report_count. `reading` is from before the counting."""
         self.move(f"{self.on_shelf} counted", counted=self.on_shelf)
-        if self.has_shipments:
-            return {"on_hand": self.on_shelf, "stock_version": reading["stock_version"]}
-        _, _, sold = reading["stock"][self.sku]
-        unshipped = min(sold - reading["with_buyers"], self.on_shelf)
-        return {"counted": self.on_shelf, "unshipped": unshipped, "sold": sold, "etag": reading["etag"]}
+        return {"on_hand": self.on_shelf, "stock_version": reading["stock_version"]}
 
     def report_count(self, fields: dict[str, Any]) -> None:
         self.call("count", sku=self.sku, **fields)
@@ -166,7 +144,7 @@ def receive(shelf: Shelf, units: int) -> None:
 
 
 def count(shelf: Shelf) -> None:
-    shelf.report_count(shelf.count_units(shelf.begin_count()))
+    shelf.report_count(shelf.count_units(shelf.read()))
 
 
 def reserve_one(shelf: Shelf) -> Attempt:
@@ -192,7 +170,7 @@ def ship_one(shelf: Shelf) -> PaidOrder:
 def return_during_count(shelf: Shelf) -> None:
     receive(shelf, 2)
     order = ship_one(shelf)
-    reading = shelf.begin_count()
+    reading = shelf.read()
     shelf.refund_shipped(order, is_returned=True)
     shelf.put_away()
     shelf.report_count(shelf.count_units(reading))
@@ -236,20 +214,15 @@ class Shipments:
         self.skus = skus
         self.units = units
         self.clerks = len(skus) + 1
-        self.has_shipments = False
         self.lock = threading.Lock()
         self.unpaid: collections.deque[tuple[str, int, Attempt]] = collections.deque()
         self.paid: dict[str, list[PaidOrder]] = {sku: [] for sku in skus}  # Buyers only append.
 
-    def prepare(self, cluster: Any, client: Any, definition: dict[str, Any]) -> list[str]:
-        """Returns what it must leave out with these programs."""
-        workload_returns.raise_format(cluster)
-        self.has_shipments = read_format(cluster) >= FORMAT
-        workload_carts.prepare(cluster, client, definition)
+    def prepare(self, client: Any, definition: dict[str, Any]) -> None:
+        workload_carts.prepare(client, definition)
         client.must("sale_put", sale=INCIDENT_SALE, definition={**definition, "catalogue": True, "payment_timeout_ms": 3_600_000})
         for sku in INCIDENTS:
             client.must("sku_put", sku=sku, title=sku)
-        return [] if self.has_shipments else ["shipments and counts with `on_hand`: these programs lack the data format"]
 
     def buy(self, chance: random.Random) -> Call:
         """Confirms or releases a cart, or else reserves one. Some carts are left to expire."""
@@ -274,9 +247,9 @@ class Shipments:
         with contextlib.suppress(OutcomeUnknown):
             if clerk == len(self.skus):
                 for sku, play in INCIDENTS.items():
-                    play(Shelf(client, sku, self.has_shipments))
+                    play(Shelf(client, sku))
                 return
-            shelf = Shelf(client, self.skus[clerk], self.has_shipments)
+            shelf = Shelf(client, self.skus[clerk])
             shelf.move(f"{self.units} at the start", on_shelf=self.units)
             while not stopping.wait(REST_S):
                 if client.random.random() < 0.15:
@@ -288,25 +261,22 @@ class Shipments:
             count(shelf)
 
     def count_while_working(self, shelf: Shelf, chance: random.Random) -> None:
-        """The older form of count forbids shipping meanwhile."""
         def maybe_work() -> None:
             while chance.random() < 0.3:
-                self.work(shelf, chance, may_ship=self.has_shipments)
-        if not self.has_shipments:
-            shelf.post()
-        reading = shelf.begin_count()
+                self.work(shelf, chance)
+        reading = shelf.read()
         maybe_work()
         fields = shelf.count_units(reading)
         maybe_work()
         shelf.report_count(fields)
 
-    def work(self, shelf: Shelf, chance: random.Random, may_ship: bool = True) -> None:
+    def work(self, shelf: Shelf, chance: random.Random) -> None:
         """One step, after which units may remain in hand."""
         (step,) = chance.choices(("ship", "refund", "receive", "lose"), (5, 2, 2, 1))
         orders = self.paid[shelf.sku]
         order = chance.choice(orders[-RECENT_ORDERS:]) if orders else None
         is_interrupted = chance.random() < 0.3
-        if step == "ship" and order and may_ship:
+        if step == "ship" and order:
             if chance.random() < 0.8:
                 order = next((waiting for waiting in orders if waiting.unshipped > 0), order)
             shelf.pick(order, chance.randint(1, max(1, order.unshipped)))

@@ -1,4 +1,4 @@
-"""The calls of a shop that uses data format 5: extras, payments under way, exchanges, disputes, and SKUs made of parts.
+"""The calls of a shop: extras, payments under way, exchanges, disputes, and SKUs made of parts.
 
 All clients act on the newest orders of one sale, whose stock is scarce. So extras change while the payment arrives, exchanges
 of staff and of buyers compete for the last unit or meet a chargeback, and a kit competes with its own part. workload.py sends
@@ -10,7 +10,7 @@ Three rules keep every history decidable:
   it is repeated, and one key would have two answers. For the same reason only paid orders are handed over.
 - Only one client reports the progress or the disputes of a payment. These events have no idempotency key, so only the outbox
   tells which attempt took effect (check/effects.py). Without PostgreSQL they are not sent.
-- Every order line has the sale's price. From data format 6 on, a waiver beside an order line that stays would lower the
+- Every order line has the sale's price. A waiver beside an order line that stays would lower the
   prices of the others, so such an exchange waives nothing.
 """
 from __future__ import annotations
@@ -19,7 +19,6 @@ import collections
 import contextlib
 import dataclasses
 import itertools
-import json
 import random
 import threading
 import time
@@ -41,14 +40,6 @@ FIRST_AS_OF = 1_700_000_000
 Call = tuple[str, dict[str, Any]]
 
 
-def read_format(cluster: Any) -> int:
-    """Returns the data format in force. A holdfastctl that does not know the command is of the first release."""
-    done = cluster.ctl("cluster", "format", "-o", "json", "--timeout", "30s", status=None)
-    if done.returncode not in (0, 2):
-        raise RuntimeError(f"the data format could not be read: {done.stderr.strip()}")
-    return int(json.loads(done.stdout)["format"]) if done.returncode == 0 else 1
-
-
 @dataclasses.dataclass
 class Order:
     """What the shop has heard of an order. It may be out of date."""
@@ -67,9 +58,8 @@ class Order:
 class Shop:
     """What all clients share."""
 
-    def __init__(self, reports: bool, longest_ms: int, data_format: int) -> None:
+    def __init__(self, reports: bool, longest_ms: int) -> None:
         """longest_ms: how long a payment under way holds an order. Otherwise it is held for half as long."""
-        self.data_format = data_format
         self.longest_ms = max(longest_ms, 1000)  # the shortest that a sale accepts
         self.timeout_ms = self.longest_ms // 2
         self.weights = {name: weight for name, weight in WEIGHTS.items() if reports or name not in REPORTS}
@@ -192,9 +182,8 @@ class Clerk:
         names = self.chance.choice((["lines"], ["lines"], ["user"], ["lines", "user"])) if is_paid else ["lines"]
         new: dict[str, Any] = {name: self.user() if name == "user" else self.lines() for name in names}
         may_stay = dict(new.get("lines", ())).keys() & dict(order.lines).keys()
-        waive = self.chance.random() < 0.7 and not (may_stay and self.shop.data_format >= 6)
-        return "exchange", {"order": order.id, **new, "waive": waive, "restock": self.chance.random() < 0.7,
-                            "format": self.shop.data_format}
+        waive = self.chance.random() < 0.7 and not may_stay
+        return "exchange", {"order": order.id, **new, "waive": waive, "restock": self.chance.random() < 0.7}
 
     def own_exchange(self) -> Call | None:
         """The buyer sends it with a user token, and mostly chooses units of the same price."""
@@ -205,19 +194,18 @@ class Clerk:
         if self.chance.random() < 0.3:
             lines = self.lines()
         elif "adult" in dict(order.lines) and self.chance.random() < 0.7:
-            # From data format 7 on, a voucher or a chargeback prevents an exchange for more units of the same total price.
+            # A voucher or a chargeback prevents an exchange for more units of the same total price.
             units = collections.Counter(dict(order.lines))
             units.update(adult=-1, child=1, cup=1)
             lines = [[sku, quantity] for sku, quantity in units.items() if quantity > 0]
-        return "exchange", {"order": order.id, "buyer": order.user, "lines": lines, "waive": False, "restock": True,
-                            "format": self.shop.data_format}
+        return "exchange", {"order": order.id, "buyer": order.user, "lines": lines, "waive": False, "restock": True}
 
     def dispute(self) -> Call | None:
         """The bank takes back all of a payment or a third. Later the shop wins most disputes."""
         order = self.recent(self.shop.paid)
         if order is None or not order.payment or not self.becomes_reporter(order):
             return None
-        payment = {"order": order.id, "payment": order.payment, "currency": CURRENCY, "format": self.shop.data_format}
+        payment = {"order": order.id, "payment": order.payment, "currency": CURRENCY}
 
         def report(total: int) -> Call:
             number = next(self.shop.numbers)

@@ -21,22 +21,14 @@ METHODS = ("etag", "etag-reread", "sold")
 class Warehouse:
     def __init__(self, skus: list[str], units: int, history: Any) -> None:
         self.history = history
-        self.methods = list(METHODS)
         self.on_shelf = dict.fromkeys(skus, units)
         self.shipped: collections.Counter[str] = collections.Counter()
         self.paid: collections.Counter[str] = collections.Counter()  # guarded by `payments`
         self.payments = threading.Condition()
 
-    def prepare(self, stage: Any) -> list[str]:
-        """Returns what it must leave out with these programs."""
+    def prepare(self) -> None:
         for sku, units in self.on_shelf.items():
             self.history.note(f"{sku}: {units} arrived", shelf=sku, arrived=units)
-        probe = stage.call("POST", "/v1/skus/no-such-sku/count", {"counted": 0, "unshipped": 0, "sold": 0},
-                           who="admin", listener="admin", key="probe")
-        if probe.status != 400:
-            return []
-        self.methods.remove("sold")
-        return ["counts with `sold`: this gateway rejects the field"]
 
     def add_paid(self, sku: str, units: int) -> None:
         with self.payments:
@@ -44,7 +36,7 @@ class Warehouse:
             self.payments.notify()
 
     def run(self, client: Any, stopping: threading.Event) -> None:
-        for method, sku in itertools.cycle(itertools.product(self.methods, self.on_shelf)):
+        for method, sku in itertools.cycle(itertools.product(METHODS, self.on_shelf)):
             if stopping.wait(REST_S):
                 return
             self.move_units(client, sku)

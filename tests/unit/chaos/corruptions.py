@@ -617,7 +617,7 @@ def another_content_the_second_time(run):
 def a_content_that_is_not_the_outbox_s(run):
     rows = came(run)
     event = json.loads(rows[0]["body"])
-    event["user"] += "x"
+    event["log_index"] += 1
     for d in rows:
         d["body"] = json.dumps(event)
 

@@ -3,7 +3,7 @@ test('chaos-checkers', system_python, args: [files('test_checkers.py')],
   suite: ['unit', 'once'], timeout: 900)
 test('chaos-shop', system_python, args: [files('test_shop.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-ambiguity', system_python, args: [files('test_ambiguity.py')], suite: ['unit', 'once'])
-test('chaos-formats', system_python, args: [files('test_formats.py')], suite: ['unit', 'once'], timeout: 300)
+test('chaos-exchanges', system_python, args: [files('test_exchanges.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-caller', system_python, args: [files('test_caller.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-collect', system_python, args: [files('test_collect.py')], suite: ['unit', 'once'], timeout: 300)
 test('chaos-export', system_python, args: [files('test_export.py')], suite: ['unit', 'once'], timeout: 300)

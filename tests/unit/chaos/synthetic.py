@@ -27,11 +27,16 @@ SHARDS = 4
 NODES = 3
 LATE_MS = 800
 SKUS, USERS = ["A", "B", "C"], [f"u{n}" for n in range(6)]
+PRICES = {sku: 100 + n for n, sku in enumerate(SKUS)}
 
 
 def rfc3339(ms):
     moment = datetime.datetime.fromtimestamp(ms // 1000, datetime.timezone.utc)
     return moment.strftime("%Y-%m-%dT%H:%M:%S") + f".{ms % 1000:03d}Z"
+
+
+def refunded_units(order, line):
+    return line["quantity"] - dict(order.left).get(line["sku"], 0)
 
 
 def order_text(index, position, shard):
@@ -122,8 +127,13 @@ class World:
 
     def order_event(self, kind, number, **more):
         o = self.model.orders[number]
+        lines = [{"sku": sku, "quantity": n, "unit_price": PRICES[sku]} for sku, n in o.items]
+        if kind == "order.refunded":
+            more["refunded_now"] = o.refunded
+            for line in lines:
+                line["refunded_now"] = refunded_units(o, line)
         self.event(kind, number, self.index, order=number, status=o.status, version=o.version, user=o.user,
-                   sale=o.sale, amount=o.amount, **more)
+                   sale=o.sale, amount=o.amount, lines=lines, **more)
 
     def expire(self):
         while self.deadlines and self.deadlines[0][0] <= self.now:
@@ -231,7 +241,7 @@ class World:
 
     def run(self):
         r = self.random
-        offers = [{"sku": s, "unit_price": 100 + n} for n, s in enumerate(SKUS)]
+        offers = [{"sku": s, "unit_price": price} for s, price in PRICES.items()]
         far = {"opens_at": "2020-01-01T00:00:00Z", "closes_at": "2120-01-01T00:00:00Z", "currency": "EUR", "offers": offers}
         setup = [{"op": "sku_put", "sku": s, "title": s} for s in SKUS] + \
             [{"op": "adjust", "sku": s, "delta": r.randint(8, 30)} for s in SKUS] + \
@@ -282,7 +292,7 @@ class World:
             answer = self.random.choices((200, 503, "cut"), (0.9, 0.06, 0.04))[0]
             rows.append({"id": e["id"], "type": "holdfast." + e["type"], "subject": e["aggregateid"],
                          "sequence": f"{e['sequence']:019}", "time": e["payload"]["occurred_at"],
-                         "body": json.dumps(e["payload"]), "answer": answer})
+                         "body": json.dumps({"type": e["type"], **e["payload"]}), "answer": answer})
             at = max(0, at - self.random.randrange(9)) if self.random.random() < 0.02 else at + (answer == 200)
         return rows
 
@@ -292,11 +302,12 @@ class World:
     # ---- the end ----
 
     def final(self):
-        m, prices = self.model, {s: 100 + n for n, s in enumerate(SKUS)}
+        m = self.model
         orders, rows, lines = {}, [], []
         for number, o in m.orders.items():
-            items = [{"sku": s, "quantity": n, "unit_price": prices[s]} for s, n in o.items]
-            common = {"status": o.status, "version": o.version, "amount": o.amount, "currency": "EUR",
+            items = [{"sku": s, "quantity": n, "unit_price": PRICES[s]} for s, n in o.items]
+            items = [{**item, "refunded": refunded_units(o, item)} for item in items]
+            common = {"status": o.status, "version": o.version, "amount": o.amount, "refunded_amount": o.refunded, "currency": "EUR",
                       "sale_id": o.sale, "user_id": o.user, "created_index": self.placed_at(number),
                       "changed_index": o.changed, "created_at": rfc3339(self.created[number]),
                       "changed_at": rfc3339(self.changed[number]), "pay_by": rfc3339(o.pay_by)}

@@ -130,8 +130,8 @@ class Ambiguity(unittest.TestCase):
     def test_a_dispute_and_an_exchange(self):
         past, order = self.past, self.past.place()
         past.batch(pay(order))
-        past.batch({"op": "dispute", "order": order, "payment": "p", "total": 466, "as_of": 5, "reason": "fraud", "format": 6},
-                   {"op": "exchange", "order": order, "lines": [["ticket", 1]], "waive": False, "restock": True, "format": 6})
+        past.batch({"op": "dispute", "order": order, "payment": "p", "total": 466, "as_of": 5, "reason": "fraud"},
+                   {"op": "exchange", "order": order, "lines": [["ticket", 1]], "waive": False, "restock": True})
         past.outbox.append({"sequence": 1, "type": "order.partially_refunded", "aggregatetype": "order", "aggregateid": order,
                             "log_index": past.index,
                             "payload": {"reason": "fraud", "status": "paid", "occurred_at": past.times[past.index]}})
@@ -141,7 +141,7 @@ class Ambiguity(unittest.TestCase):
         past, order = self.past, self.past.place()
         past.batch(pay(order))
         past.batch({"op": "refund", "order": order, "restock": True, "lines": [["ticket", 1]]})
-        past.batch({"op": "exchange", "order": order, "user": "friend", "waive": True, "restock": False, "format": 6})
+        past.batch({"op": "exchange", "order": order, "user": "friend", "waive": True, "restock": False})
         call, first = past.lines[-2:]
         first["stock"] = {history.UNKNOWN_SKU: past.model.figures("cup")}
         past.batch(adjust("ticket", 3))

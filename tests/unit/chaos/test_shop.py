@@ -111,7 +111,7 @@ CORRUPTIONS = [
     ("witness", ANSWER, lambda r: add(stock(r.answer("exchange", state="paid")), 2)),
     ("witness", ANSWER, lambda r: add(r.answer("exchange", lambda _, a: a.get("refunded_now")), "refunded_now")),
     ("witness", ANSWER, lambda r: add(r.answer("exchange", state="pending_payment"), "pay_by_ms")),
-    ("witness", ANSWER, lambda r: r.pair("exchange", code="PRICE_DIFFERS")[0].update(waive=True)),
+    ("witness", ANSWER, lambda r: r.pair("exchange", lambda c, _: "buyer" not in c, code="PRICE_DIFFERS")[0].update(waive=True)),
     ("witness", ANSWER, lambda r: as_buyer(r, *r.pair("exchange", lambda c, a: a.get("refunded_now") and "user" not in c))),
     ("witness", ANSWER, lambda r: r.pair("exchange", state="paid")[0].update(buyer="a stranger")),
     ("witness", ANSWER, lambda r: r.answer("exchange", code="SOLD_OUT").update(code="ORDER_NOT_EXCHANGEABLE")),

@@ -4,12 +4,15 @@ import itertools
 import pathlib
 import re
 import sys
+import time
 import unittest
+from unittest import mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tools/chaos"), str(ROOT / "tools/local")]
 
 import check  # noqa: E402
+import conductor  # noqa: E402
 import history  # noqa: E402
 import stand  # noqa: E402
 
@@ -160,6 +163,24 @@ class Supervisor(unittest.TestCase):
         self.assertIn("\nRestart=on-failure\n", unit)
         prevented = re.search(r"^RestartPreventExitStatus=(.*)", unit, re.MULTILINE)[1].split()
         self.assertEqual({0, *map(int, prevented)}, set(stand.NOT_RESTARTED))
+
+    def revive(self, status):
+        """Returns the problems of a run in which a node exits just after a fault that it must survive without an operator."""
+        node = mock.Mock(**{"running.return_value": False, "process.child.returncode": status,
+                            "process.child.poll.return_value": status})
+        node.name = "n1"
+        node.needs_operator = lambda: stand.StandNode.needs_operator(node)
+        run = conductor.Conductor(mock.Mock(), "unused", "unused", mock.Mock())
+        run.stand, run.history = mock.Mock(**{"programs.return_value": [node]}), mock.Mock()
+        run.healed["n1"] = time.monotonic() + 3600  # However slow the machine is, the exit belongs to the fault.
+        run.unattended.add("n1")
+        run.revive()
+        node.start.assert_called_once()
+        return run.problems
+
+    def test_an_exit_that_needs_an_operator_is_a_problem(self):
+        self.assertEqual(["n1 exited with status 74, after which only an operator restarts it"], self.revive(74))
+        self.assertEqual([], self.revive(1))
 
 
 if __name__ == "__main__":

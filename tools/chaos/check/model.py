@@ -219,9 +219,8 @@ class Model:
             free = {p: max(self.stock[p][0] + sale.offers[sku].allowance * n, 0) + have[p] for p, n in parts}
             if any(need[p] > free[p] for p in free):
                 available = min(free[p] // n for p, n in parts)
-                on_shelf, *taken = self.figures(sku)
-                told = {available} if have or sku in self.parts else {available, on_shelf}  # data format 1 ignores the allowance
-                return [({"code": "SOLD_OUT", "line": line, "available": n, "stock": {sku: [n, *taken]}}, []) for n in told]
+                _, *taken = self.figures(sku)
+                return [({"code": "SOLD_OUT", "line": line, "available": available, "stock": {sku: [available, *taken]}}, [])]
         return None
 
     def _is_over_limit(self, name, user, units, held=(0, 0)):

@@ -1,7 +1,7 @@
-"""The model's calls of data format 5: extras, payments under way, exchanges, and chargebacks and won disputes.
+"""The model's calls of a shop: extras, payments under way, exchanges, and chargebacks and won disputes.
 
 Left out: free orders, prices that change, several payments under way for one order, payments for an unpaid order that was
-handed over, disputes of payments that paid no order, and from data format 6 on a waiver beside an order line that stays.
+handed over, disputes of payments that paid no order, and a waiver beside an order line that stays.
 """
 from collections.abc import Iterator
 from typing import Any, NamedTuple
@@ -86,9 +86,8 @@ class Shop(Model):
         if number in self.orders:
             return self._answer("OK", order="a new ID, not an existing one")
         goods, held = sale.price(items), sale.price(old.left)
-        data_format = call.get("format", 5)
-        gain = self._gain(old, items) if data_format >= 6 else 0
-        if data_format >= 7 and old.status == PAID:
+        gain = self._gain(old, items)
+        if old.status == PAID:
             gain = max(gain, self._unpaid_growth(old, items))
         if "buyer" in call and gain > 0:
             return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=gain)
@@ -99,13 +98,13 @@ class Shop(Model):
         if old.status == PENDING:
             extras = tuple(extra for extra in old.extras if goods == held or extra[1] >= 0)
             new = new._replace(extras=extras, amount=goods + total(extras))
-            if data_format >= 7:  # The version continues, and the loss of a discount is a change.
-                new = new._replace(version=old.version + (extras != old.extras))
+            # The version continues, and the loss of a discount is a change.
+            new = new._replace(version=old.version + (extras != old.extras))
             return self._answer("OK", self._in_turn(self._exchange_unpaid(number, new, index)), items[0][0], order=number,
                                 amount=new.amount, state=PENDING, pay_by_ms=new.pay_by)
         credit, money = self._credit_for(old, held), old.paid_with or call["order"]
-        # From data format 6 on, an order line that stays keeps its share of an earlier waiver.
-        stays = data_format >= 6 and any(n <= dict(old.left).get(sku, 0) for sku, n in items)
+        # An order line that stays keeps its share of an earlier waiver.
+        stays = any(n <= dict(old.left).get(sku, 0) for sku, n in items)
         used = min(credit, self._credit_for(old, goods) if stays else goods)
         waived = (("Difference waived", used - goods),) if used < goods else ()
         new = new._replace(extras=(("Exchange credit", -used), *waived), paid_with=money, pay_by=None)
@@ -190,7 +189,7 @@ class Shop(Model):
             state, refunded = PAID, max(refunded - (was - max(now, claim)), 0)
             changes += self._in_turn(self._regain(number, refunded, index))
         elif now > refunded:
-            if call.get("format", 5) >= 6 and refunded > was:  # It stays recorded when the dispute is won.
+            if refunded > was:  # It stays recorded when the dispute is won.
                 changes.append((self.claims, call["payment"], refunded))
             money, units = self._pair(number)
             whole = now == order.amount

@@ -4,7 +4,7 @@ who receives them, at least once, as it stands in the outbox.
 - id = event_id(cluster, sequence), computed here again; sequences run without holes; log indexes grow with them.
 - Of one order: placed first, versions 1, 2, 3 …, each status one that may follow the one before, the last that of
   the order now. Their amounts add up, and their refunds are the money and the units that the order gave back (totals.py).
-  From data format 7 on, the replacement of an unpaid order continues the versions of that order.
+  The replacement of an unpaid order continues the versions of that order.
 - Every acknowledged command that makes an event has exactly its events, at its log index; every event but an
   expiry comes from an acknowledged command, or from a call in doubt. Events of stock, sales and returned money
   are left to `holdfastctl audit`, which compares them with the ledgers.
@@ -44,7 +44,7 @@ def check(case, result):
     events = sorted(tables["outbox"], key=lambda e: e["sequence"])
     _ids(events, (tables.get("cluster") or {}).get("cluster_id"), result)
     answered = [e for e in events if e["aggregatetype"] in ("order", "eligibility")]
-    _chains(answered, case.final.get("orders") or {}, _first_versions(answered, case.history.calls), result)
+    _chains(answered, case.final.get("orders") or {}, _first_versions(answered), result)
     _causes(case, answered, result)
     totals.check_events(answered, case.final, result)
     effects, _, doubtful = case.gathered()
@@ -63,11 +63,6 @@ def _as_sent(e):
     return {"id": e["id"], "type": "holdfast." + e["type"], "subject": e["aggregateid"], "sequence": f"{e['sequence']:019}"}
 
 
-def _body(event, payload):
-    """With the type, which the body of an older relay does not have."""
-    return {"type": event["type"], **payload}
-
-
 def _deliveries(deliveries, events, result):
     known, first = {e["id"]: e for e in events}, {}
     came, taken = Sightings("came", result), Sightings("was taken", result)
@@ -80,7 +75,7 @@ def _deliveries(deliveries, events, result):
             continue
         if first.setdefault(d["id"], same) != same:
             result.wrong(f"event {event['sequence']} came as {first[d['id']]}, then as {same}")
-        elif {**same, **_as_sent(event)} != same or _body(event, json.loads(d["body"])) != _body(event, event["payload"]):
+        elif {**same, **_as_sent(event)} != same or json.loads(d["body"]) != {"type": event["type"], **event["payload"]}:
             result.wrong(f"event {event['sequence']} came as {same}; in the outbox it is {event}")
         came.add(event)
         if d["answer"] == 200:
@@ -128,16 +123,14 @@ def _ids(events, cluster_id, result):
         before, index = e["sequence"], e["log_index"]
 
 
-def _first_versions(events, calls):
-    """{replacement: its first version} from data format 7 on: that of the unpaid order before its cancellation, or the next one
-    if the extras differ."""
-    continued = {c.get("order") for c in calls if c.op == "exchange" and c.get("format", 5) >= 7}
+def _first_versions(events):
+    """{replacement: its first version}: that of the unpaid order before its cancellation, or the next one if the extras differ."""
     unpaid, versions = {}, {}
     for e in events:
         p = e["payload"]
         if e["type"] == "order.placed" and (old := unpaid.get(p.get("replaces"))):
             versions[e["aggregateid"]] = old["version"] + (p.get("extras") != old.get("extras"))
-        if e["type"] in ("order.placed", "order.updated") and e["aggregateid"] in continued:
+        if e["type"] in ("order.placed", "order.updated"):
             unpaid[e["aggregateid"]] = p
     return versions
 

@@ -66,9 +66,8 @@ def _orders(orders, tables, shards, result):
         of_order = lines.pop(number, [])
         engine = _told(o, o["lines"], shard_of(o["user_id"], shards))
         there = _told(row, of_order, row["shard"])
-        if "goods_amount" in o:  # an earlier release tells less
-            engine.update(described({**o, **{k: order_number(o[k]) for k in LINKS if k in o}}))
-            there.update(described({**row, "lines": of_order}))
+        engine.update(described({**o, **{k: order_number(o[k]) for k in LINKS if k in o}}))
+        there.update(described({**row, "lines": of_order}))
         wrong = {k: (there[k], engine[k]) for k in engine if there[k] != engine[k]}
         if wrong:
             result.wrong(f"order {text}: row and engine differ: {wrong}")

@@ -82,16 +82,16 @@ def check_events(events: list[Record], final: Record, result: Result) -> None:
             check_sum(f"event {event['sequence']}", event["payload"], result)
             of_order[event["aggregateid"]].append(event)
     for number, order in (final.get("orders") or {}).items():
-        if "goods_amount" in order and of_order[number]:  # an earlier release tells less
+        if of_order[number]:
             there, told = described(order), added_up(of_order[number])
             if wrong := {name: (value, there[name]) for name, value in told.items() if value != there[name]}:
                 result.wrong(f"the events of order {number} and the order differ: {wrong}")
 
 
 def refund_in(event: Record) -> tuple[int, list[tuple[str, int]]]:
-    """Returns the money and the units that go back. In data format 1 the event does not say, because it is all."""
+    """Returns the money and the units that go back."""
     p = event["payload"]
-    return (p["refunded_now"], units(p, "refunded_now")) if "refunded_now" in p else (p["amount"], units(p))
+    return p["refunded_now"], units(p, "refunded_now")
 
 
 def added_up(events: list[Record]) -> Record:

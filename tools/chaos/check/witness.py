@@ -485,8 +485,6 @@ class Replay:
         if (end["status"], end["version"], end["changed_index"]) != (o.status, o.version, o.changed):
             return (f"in the end order {number} is {end['status']}, version {end['version']} at index "
                     f"{end['changed_index']}, the model: {o.status}, {o.version}, {o.changed}")
-        if "goods_amount" not in end:  # an earlier release tells less
-            return None
         model = {"amount": o.amount, "refunded_amount": o.refunded, "extras": o.extras, "left": o.left, "replaces": o.replaces,
                  "replaced_by": o.replaced_by, "paid_with": o.paid_with, "user_id": o.user, "pay_by": o.pay_by,
                  "payment_pending": (o.status, o.progress) == (PENDING, "pending")}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The checkers expect of an exchange exactly what its data format does."""
+"""The checkers expect the right versions and refusals of an exchange."""
 import pathlib
 import sys
 import unittest
@@ -18,8 +18,8 @@ DELIVERY, VOUCHER = ["Delivery", 300], ["Voucher", -100]
 class Purchase:
     """One order in the model."""
 
-    def __init__(self, data_format, lines, extras=()):
-        self.model, self.data_format = Shop(), data_format
+    def __init__(self, lines, extras=()):
+        self.model = Shop()
         for sku in PRICES.keys() - PARTS.keys():
             self.call("sku_put", sku=sku)
             self.call("adjust", sku=sku, delta=9)
@@ -33,7 +33,7 @@ class Purchase:
 
     def call(self, op, **fields):
         said = {"order": f"order-{len(self.model.orders)}"}
-        (answer, changes), = self.model.outcomes({"op": op, "format": self.data_format, **fields}, 1, 0, 0, said)
+        (answer, changes), = self.model.outcomes({"op": op, **fields}, 1, 0, 0, said)
         self.model.apply(changes)
         return answer
 
@@ -54,10 +54,10 @@ class Purchase:
 
 class Money(unittest.TestCase):
     def expect(self, expected, old, new, extras=(), charged_back=0):
-        """Format 6 allows each of these exchanges, and format 7 allows it to staff."""
-        def exchange(data_format, **who):
-            return Purchase(data_format, old, extras).pay(charged_back).exchange(new, **who)
-        self.assertEqual([expected, "OK", "OK"], [exchange(7, buyer="ann"), exchange(6, buyer="ann"), exchange(7)])
+        """Staff may make each of these exchanges."""
+        def exchange(**who):
+            return Purchase(old, extras).pay(charged_back).exchange(new, **who)
+        self.assertEqual([expected, "OK"], [exchange(buyer="ann"), exchange()])
 
     def test_the_full_price_buys_more_units(self):
         self.expect("OK", {"ticket": 1}, {"cup": 2})
@@ -80,46 +80,36 @@ class Money(unittest.TestCase):
         self.expect(800, {"ticket": 1, "pass": 1}, {"cup": 2, "pass": 1}, charged_back=1000)
 
     def test_the_money_is_that_of_the_first_order(self):
-        purchase = Purchase(7, {"ticket": 1}, [VOUCHER]).pay()
+        purchase = Purchase({"ticket": 1}, [VOUCHER]).pay()
         self.assertEqual(["OK", 100], [purchase.exchange(lines, buyer="ann") for lines in ({"pass": 1}, {"cup": 2})])
 
 
 class Versions(unittest.TestCase):
     def test_a_replacement_continues_the_version(self):
         """The second replacement has another price, so it loses the voucher."""
-        for data_format, versions in ((6, (1, 1, 1)), (7, (2, 3, 3))):
-            purchase = Purchase(data_format, {"ticket": 1}, [DELIVERY, VOUCHER])
-            for sku, version in zip(("pass", "cup", "ticket"), versions, strict=True):
-                self.assertEqual(("OK", version), (purchase.exchange({sku: 1}), purchase.version()))
+        purchase = Purchase({"ticket": 1}, [DELIVERY, VOUCHER])
+        for sku, version in (("pass", 2), ("cup", 3), ("ticket", 3)):
+            self.assertEqual(("OK", version), (purchase.exchange({sku: 1}), purchase.version()))
 
     def test_the_exchange_of_a_paid_order_begins_at_one(self):
-        purchase = Purchase(7, {"ticket": 1}).pay()
+        purchase = Purchase({"ticket": 1}).pay()
         self.assertEqual(("OK", 1), (purchase.exchange({"pass": 1}), purchase.version()))
 
-    def test_each_format_rejects_the_versions_of_the_other(self):
-        for data_format, continues in ((6, False), (6, True), (7, False), (7, True)):
-            run = Run()
-            for call, _ in run.find("exchange", state="pending_payment"):
-                call["format"] = data_format
-            if continues:
-                continue_versions(run)
-            for checker in ("outbox", "witness"):
-                with self.subTest(data_format=data_format, continues=continues, checker=checker):
-                    problems = run.result(checker).problems
-                    if continues == (data_format == 7):
-                        self.assertEqual([], problems)
-                    else:
-                        self.assertIn("version", "\n".join(problems))
+    def test_a_replacement_that_begins_at_one_is_detected(self):
+        run = Run()
+        restart_versions(run)
+        for checker in ("outbox", "witness"):
+            with self.subTest(checker=checker):
+                self.assertIn("version", "\n".join(run.result(checker).problems))
 
 
-def continue_versions(run):
-    """Gives the replacements of a run in an older format the versions of format 7."""
+def restart_versions(run):
+    """Lets the versions of each replacement begin at 1, in its events, its reads and its final state."""
     orders, offsets = run.final["orders"], {}
     for event in sorted(run.sql["outbox"], key=lambda e: e["sequence"]):
         number, payload = event["aggregateid"], event["payload"]
         if event["type"] == "order.placed" and "replaces" in payload:
-            cancelled = orders[payload["replaces"]]
-            offsets[number] = cancelled["version"] - (2 if payload.get("extras") == cancelled.get("extras") else 1)
+            offsets[number] = 1 - payload["version"]
             orders[number]["version"] += offsets[number]
         if event["aggregatetype"] == "order":
             payload["version"] += offsets.get(number, 0)
