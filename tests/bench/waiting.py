@@ -3,8 +3,8 @@
 
 Usage: tests/bench/waiting.py [--build DIR] [--than OTHER-BUILD] [--buyers N] [--short] [--out FILE]
 
-It takes eleven minutes, because the people wait in real time. --than: another build runs at the same time, with the page of its
-own release. --short: under a minute, which shows that it works. --out: the file for path_report.py --waiting.
+It takes eleven minutes, because the people wait in real time. --than: another build runs at the same time.
+--short: under a minute, which shows that it works. --out: the file for path_report.py --waiting.
 """
 import argparse
 import asyncio
