@@ -7,8 +7,6 @@ from typing import Any
 
 from stages import Build, Run, Stage
 
-EARLIER_FORMATS = tuple(f"tests/first_format/{folder}holdfastd" for folder in ("", "5/", "7/", "8/"))
-
 
 def introspect(build: Build, what: str) -> Any:
     return json.loads(pathlib.Path(build.folder, f"meson-info/intro-{what}.json").read_text(encoding="utf-8"))
@@ -22,9 +20,8 @@ def of_stage(stage: Stage) -> set[str]:
     """Meson's dependencies of a test are its program, the targets among its arguments, and those in `depends`."""
     needed = {target for test in introspect(stage.build, "tests") if any(selects(run, test) for run in stage.runs)
               for target in test["depends"]}
-    found = {os.path.relpath(target["filename"][0], stage.build.folder) for target in introspect(stage.build, "targets")
-             if target["id"] in needed or (stage.whole_product and target["installed"])}
-    return found.union(EARLIER_FORMATS if stage.whole_product else ())
+    return {os.path.relpath(target["filename"][0], stage.build.folder) for target in introspect(stage.build, "targets")
+            if target["id"] in needed or (stage.whole_product and target["installed"])}
 
 
 def of_build(build: Build, stages: Iterable[Stage]) -> set[str]:
