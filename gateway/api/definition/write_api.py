@@ -2,6 +2,7 @@
 
     write_api.py VERSION FOLDER        writes route_handlers.h, routes.c, openapi.json and openapi.c there
 """
+import hashlib
 import inspect
 import json
 import pathlib
@@ -268,11 +269,11 @@ def c_entry(route: Route) -> str:
     return "    {" + ",\n     ".join(f".{name} = {value}" for name, value in members.items()) + "},\n"
 
 
-def c_bytes(text: str) -> str:
-    data = text.encode()
-    lines = (", ".join(map(str, data[i:i + 24])) for i in range(0, len(data), 24))
-    return '#include "gateway/api/openapi.h"\n\nconst unsigned char openapi_json[] = {\n    ' + ",\n    ".join(lines) + \
-        "};\nconst size_t openapi_json_size = sizeof openapi_json;\n"
+def c_embedding(description: str) -> str:
+    """ccache does not track embedded files, so the hash makes the source change whenever the description does."""
+    return (f'/* {hashlib.sha256(description.encode()).hexdigest()} */\n#include "gateway/api/openapi.h"\n\n'
+            'const unsigned char openapi_json[] = {\n#embed "openapi.json"\n};\n'
+            "const size_t openapi_json_size = sizeof openapi_json;\n")
 
 
 def main() -> None:
@@ -285,7 +286,7 @@ def main() -> None:
         "const struct route routes[] = {\n" + "".join(map(c_entry, ROUTES)) +
         "};\nconst size_t routes_count = ARRAY_COUNT(routes);\n",
         "openapi.json": description,
-        "openapi.c": c_bytes(description),
+        "openapi.c": c_embedding(description),
     }
     for name, text in files.items():
         (folder / name).write_text(text, encoding="utf-8")
