@@ -85,9 +85,6 @@ class Adapter(BaseHTTPRequestHandler):
         if is_genuine(self.headers, body):
             event = json.loads(body, parse_float=Decimal)  # 19.99 is not exact in binary
             status, answer = report(event["id"], translate(event))
-            if status == 404:  # data format 1 answers so for an unknown order; a retry would not help
-                print("payment without an order, to be refunded:", event, flush=True)
-                status = 200
         self.send_response(status)
         self.send_header("Content-Length", str(len(answer)))
         self.end_headers()

@@ -13,7 +13,6 @@
 #define GATEWAY_EXCHANGE_H
 
 #include "gateway/api/gateway.h"
-#include "gateway/api/handlers/payment_version.h"
 #include "gateway/api/handlers/stock_count.h"
 #include "gateway/api/upstream/author.h"
 #include "gateway/http/http_exchange.h"
@@ -149,7 +148,6 @@ struct exchange {
         struct json_fault fault;    /* the first in the body */
         struct list_turn list_turn; /* A list has no body. */
     };
-    struct version_check version_check;
     char scope_text[SCOPE_SIZE_MAX + 1];
     struct {
         struct str name, value; /* decoded, NUL-terminated */

@@ -110,7 +110,6 @@ struct gateway {
     uint64_t refused_early;              /* of these: early_refusal.h */
     uint64_t payments[PAYMENT_OUTCOMES]; /* reports, by enum payment_outcome */
     uint64_t payment_ids_reused;         /* for another order, amount or currency */
-    uint64_t reports_unsupported_ms;     /* until then the old command is used at once */
     uint64_t commands_shed;              /* refused because the queue to the leader was full */
 
     uint64_t catalogues[256]; /* hashes of sales that are known to be one: catalogue_check.h */

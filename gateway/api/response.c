@@ -198,17 +198,13 @@ void response_send_sku(struct exchange *x, const Holdfast__Sku *sku)
     unsigned long long received = stock & COMMAND_IF_UNITS;
     unsigned long long hash = XXH3_64bits(x->http.body.data, x->http.body.size);
     char tag[2 * RESPONSE_TAG_SIZE];
-    char older[RESPONSE_TAG_SIZE]; /* as release 0.5.0 wrote it */
     snprintf(tag, sizeof tag, "\"%llu.%llu.%lld.%016llx\"", version, received, (long long)sku->sold,
              hash);
-    snprintf(older, sizeof older, "\"%llu.%llu.%016llx\"", version, received, hash);
-    if (!is_asked_for(x, str_from(tag)) && !is_asked_for(x, str_from(older))) {
+    if (!is_asked_for(x, str_from(tag))) {
         refuse_other_version(x, version);
         return;
     }
-    /* A 304 must name the ETag that the cache has. */
-    bool has_only_older = is_cached(x, str_from(older)) && !is_cached(x, str_from(tag));
-    response_send_tagged(x, str_from(has_only_older ? older : tag));
+    response_send_tagged(x, str_from(tag));
 }
 
 /* ---- problems ---- */

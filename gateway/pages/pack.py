@@ -24,7 +24,7 @@ TYPES = {".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf
 # text, a field of an answer, or kept in the browser.
 OWN_NAMES = """
     alone asked beat begin buyer came changeLanguage device dismiss doubt due emit end failed filled
-    giveUp hasFailed indexNeeded intent kept knowsHow largest leads listening loud mark money needToken noLine note
+    giveUp hasFailed indexNeeded intent kept knowsHow largest leads listening loud mark money needToken note
     notedIn off offer offered overlaps press range reject rejected said span speak speakFirst spoken stateNow
     stoodStill suffices takeFailure takeSale takeState ticked took waits wake wantedIn
 """.split()

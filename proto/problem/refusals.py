@@ -241,10 +241,7 @@ STATE = (
                   "with `*` for a resource that does not exist, with a weak ETag (`W/…`), and with any ETag for a resource "
                   "that has none. A stock count fails if its `stock_version` is no longer that of the SKU.",
             solution="Read the resource again, apply your change to the current version, and resend the request."),
-    Problem("SALE_CLOSED", 409, "The sale has ended",
-            cases={  # before data format 2
-                "r->sale_phase != SALE_CLOSED":
-                    Says("The sale has not ended, but its eligibility window has closed.")}, result=6,
+    Problem("SALE_CLOSED", 409, "The sale has ended", result=6,
             cause="The sale has reached its closing time, or an administrator has closed it. If `field` is `/closes_at`, "
                   "your change would end the sale immediately.",
             solution="The buyer can do nothing. An administrator can [reopen the sale](routes.md#reopen-a-closed-sale), by "
@@ -333,8 +330,9 @@ STATE = (
             solution="There is none, because a draw cannot be repeated."),
     Problem("DRAW_LIST_GONE", 410, "The draw's list of entries is no longer available",
             cause="The draw's entries have left the cluster's memory, and PostgreSQL does not have their list. The cluster runs "
-                  "without PostgreSQL, or the entries left memory under an [older data "
-                  "format](upgraded-clusters.md#older-data-formats). This says nothing about the fairness of the draw.",
+                  "without PostgreSQL, or the entries left memory under [release 0.4.0 or "
+                  "earlier](../operations/upgrade-notes.md#what-keeps-the-old-rules). This says nothing about the "
+                  "fairness of the draw.",
             solution="[Verify the draw](../guides/waiting-line.md#verify-a-draw) with a copy of the list that was downloaded "
                      "earlier. The draw still shows its seal and its value."),
     Problem("DENYLISTED", 403, "The user is on the denylist",
@@ -400,11 +398,7 @@ STATE = (
             solution="Order at most `units_left` units with a new key, or cancel or replace the unpaid order. Paying that "
                      "order does not make room for another."),
     Problem("SOLD_OUT", 409, "Not enough units are left",
-            SOLD_OUT, cases={
-                "r->detail != 0": Says(  # from engine/turns/hold_guard.c, in data format 5
-                    "The request exceeds all available and unpaid units together, so it cannot wait for them.",
-                    "Request fewer units.", "the same command with a smaller quantity"),
-                "r->order != 0": SOLD_OUT._replace(ctl=SHOW_UNPAID)},
+            SOLD_OUT, cases={"r->order != 0": SOLD_OUT._replace(ctl=SHOW_UNPAID)},
             fields=(Field("available", "integer", "r->available",
                           about="the units that can still be ordered, including the oversell allowance; "
                                 "users do not get it if the sale hides its figures"),
@@ -473,7 +467,7 @@ STATE = (
                     Says("The order's payment arrived too late. Refund it in full, without `lines` or `amount`."),
                 "r->order_status == ORDER_REFUNDED":
                     Says("The order has already been refunded in full.",
-                         "From data format 6 on, `lines` with `restock` and an `amount` of 0 restock the units that its last "
+                         "`lines` with `restock` and an `amount` of 0 restock the units that its last "
                          "refund wrote off.", SHOW_ORDER)}, result=19,
             cause="The order's status is neither `paid` nor `refund_due`, or the request refunds only part of an order in "
                   "`refund_due`. Or an exchange created the order, and it has been exchanged again.",
@@ -610,15 +604,9 @@ STATE = (
                   "parts of an existing SKU.",
             solution="Create the parts first, and list each once. For other parts, create another SKU."),
     Problem("SKU_HAS_PARTS", 409, "The SKU is made of parts",
-            Says("It has no stock of its own. Make the change for its parts.", ctl="holdfastctl sku get SKU"),
-            cases={"r->detail == HAS_PARTS_NO_LINE":
-                   Says("Waiting lines and draws need data format 6 for a SKU that has several different parts.",
-                        ctl="holdfastctl cluster format")}, result=44,
-            cause="The request changes the stock, `floor` or `low_units` of a SKU that is made of parts. Or it enters a "
-                  "waiting line or draw for a SKU that has several different parts, and the cluster has "
-                  "an [older data format](upgraded-clusters.md#older-data-formats).",
-            solution="Change the stock of the parts. For a waiting line or draw, raise the data format, or sell this SKU "
-                     "without one."),
+            Says("It has no stock of its own. Make the change for its parts.", ctl="holdfastctl sku get SKU"), result=44,
+            cause="The request changes the stock, `floor` or `low_units` of a SKU that is made of parts.",
+            solution="Change the stock of the parts."),
     Problem("LEASE_HELD", 409, "Another owner holds the lease",
             Says("", "Try again at `expires_at`, with a new Idempotency-Key if you send one.", "holdfastctl lease list"),
             fields=(Field("expires_at", "date-time", "r->expires_ms", about="when the lease expires"),), result=20,

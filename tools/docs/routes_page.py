@@ -19,8 +19,7 @@ from schema_tables import Schema, SchemaTables
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 INTRODUCTION = """# Routes
 
-This page describes every route of `holdfast-gateway`. The [HTTP API reference](http-api.md) has the rules that they share. \
-A cluster with an [older data format](upgraded-clusters.md#older-data-formats) lacks some features.
+This page describes every route of `holdfast-gateway`. The [HTTP API reference](http-api.md) has the rules that they share.
 
 - **Callers** are [roles of API keys](http-api.md#authentication), or `user` for a user token, which gives access only to \
 that user's data.

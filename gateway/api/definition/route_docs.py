@@ -168,7 +168,7 @@ ORDERS = {
         the order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
         Users and `manager` keys cannot set extras. A [payment event](../guides/payments.md#report-a-payment) can also carry
         them. `extras_version` is the order's version in which the amounts of the extras last changed. A payment with an older
-        [`order_version`](../guides/totals.md#reject-an-outdated-checkout) normally does not replace them.
+        [`order_version`](../guides/totals.md#reject-an-outdated-checkout) does not replace them.
 
         The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
         [checkout](../guides/sale-page.md) and the order can be paid, it also has a `checkout_url` with the current total. A
@@ -648,8 +648,8 @@ ENTRIES = {
     "enterLine": Doc(
         "The [guide](../guides/waiting-line.md) explains how entries become orders.",
         problems="NOT_FOUND (sale or draft, SKU), IN_LINE, CLAIM_REQUIRED, SALE_CLOSED, SALE_PAUSED, SALE_NOT_OPEN (only "
-                 "with `first_come`), LINE_CLOSED, SKU_HAS_PARTS (only in an older data format), DENYLISTED, QUANTITY_LIMIT, "
-                 "NOT_ELIGIBLE, ORDER_LIMIT_REACHED, CAPACITY (`users_max`, `eligibilities_max`)"),
+                 "with `first_come`), LINE_CLOSED, DENYLISTED, QUANTITY_LIMIT, NOT_ELIGIBLE, "
+                 "ORDER_LIMIT_REACHED, CAPACITY (`users_max`, `eligibilities_max`)"),
     "getEntry": Doc(problems=f"{OTHER_USER}, NOT_FOUND"),
     "listEntries": Doc(
         "Lists the waiting users by rank or, with `outcome`, those whom a draw gave no order.",
@@ -742,8 +742,8 @@ STOCK = {
         - In such a cluster, another count under the same key can be mistaken for a retry.
 
         After a restore, a count [treats the units of lost orders as sold](../guides/warehouse.md#counting-after-a-restore), and
-        its response has their number in `held_back`. In an [older data format](upgraded-clusters.md), that number
-        comes from PostgreSQL, and a count can get 503 `ARCHIVE_AWAY` while PostgreSQL is unavailable.
+        its response has their number in `held_back`. A cluster with data of release 0.6.0 or earlier first reads these units
+        from PostgreSQL, once. Until then, a count that depends on them gets 503 `ARCHIVE_AWAY`.
         """,
         problems="NOT_FOUND, SKU_HAS_PARTS, STALE_VERSION, INVALID_REQUEST (more unshipped than sold units), "
                  "INSUFFICIENT_STOCK, BACKLOG_FULL"),

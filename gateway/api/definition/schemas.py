@@ -26,7 +26,6 @@ RANK = {**ENTRY_ID, "description": "the sort key of a waiting entry; a lower one
 
 # ---- stock ----
 
-SINCE_SHELF = "; absent in older data formats"
 UNIT_COUNTS: Fields = {
     "available!": field(INT, "units that can be ordered; negative if the SKU is oversold"),
     "reserved!": field(INT, "units in unpaid orders"),
@@ -45,12 +44,11 @@ SKU: Fields = {
     "parts": field(list_of(record({"sku!": "Id", "quantity!": INT})),
                    "what one unit is made of; the figures are then what the scarcest part allows. Absent without parts"),
     "withheld": field(INT, "the units that a restore has taken off sale for lost orders, which are not part of `received`; "
-                           "absent if there are none, and in older data formats"),
-    "shipped": field(INT, "the sold units that have left the shelf" + SINCE_SHELF),
-    "on_hand": field(INT, "the units on the shelf: received + withheld - shipped. It can be negative until the next count" +
-                     SINCE_SHELF),
-    "stock_version": field(INT, "changes whenever the shelf moves, but not when buyers order or pay" + SINCE_SHELF),
-    "moved_at": field(TIME, "when `stock_version` last changed" + SINCE_SHELF),
+                           "absent if there are none"),
+    "shipped!": field(INT, "the sold units that have left the shelf"),
+    "on_hand!": field(INT, "the units on the shelf: received + withheld - shipped. It can be negative until the next count"),
+    "stock_version!": field(INT, "changes whenever the shelf moves, but not when buyers order or pay"),
+    "moved_at!": field(TIME, "when `stock_version` last changed"),
     "floor": field(INT, "carts cannot take `available` below this number; absent if it is 0"),
 }
 COUNT: Fields = {
@@ -294,7 +292,7 @@ PAYMENT_EVENT: Fields = {
     "reason": field(TEXT, "for payment.refunded: the reason, such as chargeback; up to 120 bytes are stored",
                     type=["string", "null"]),
 }
-UNCOVERED = "the order's units that the shelf cannot cover after the orders that were paid earlier" + SINCE_SHELF
+UNCOVERED = "the order's units that the shelf cannot cover after the orders that were paid earlier"
 PAYMENT_STATE = one_of("to_return", "returned")
 ACCEPT_OUTDATED = field(FLAG, "confirms that the order is correct although PostgreSQL has lost data since it was placed; "
                               "send it only after the problem ORDER_OUTDATED", default=False)
@@ -676,7 +674,7 @@ SCHEMAS: dict[str, Schema] = {
         "payment_id!": TEXT,
         "amount!": field(INT, "what the buyer paid"),
         "currency!": "Currency",
-        "missing": field(INT, UNCOVERED),
+        "missing!": field(INT, UNCOVERED),
     }),
     "PaymentOutcome": record({
         "outcome!": PAYMENT_OUTCOME,
@@ -883,8 +881,7 @@ SCHEMAS: dict[str, Schema] = {
             "refused!": field(list_of(INT), "orders that were refused"),
             "p50_us!": field(list_of(INT), "the median response time, in microseconds"),
             "p99_us!": field(list_of(INT), "the 99th percentile of the response time, in microseconds"),
-            "cluster_placed": field(list_of(INT),
-                                    "orders placed in the whole cluster; it can be absent during an upgrade"),
+            "cluster_placed!": field(list_of(INT), "orders placed in the whole cluster"),
             "turned_away!": field(list_of(INT), "orders that got 429 or 503"),
             "leader_id!": field(list_of(INT), "the leader at the end of each step; 0 if this gateway knew none"),
             "until": field(TIME, "when the last step ended, by the cluster time"),
@@ -916,8 +913,8 @@ SCHEMAS: dict[str, Schema] = {
         "events_refused!": field(INT, "refused events that will be retried"),
         "events_waiting!": field(INT, "events waiting behind a refused event of the same order"),
         "events_dead!": field(INT, "events whose automatic retries have ended; an administrator must retry or skip them"),
-        "checkout_service": field(FLAG, "whether the webhook has the name and the path of the checkout service; false does "
-                                        "not rule out the service behind a proxy. It can be absent during an upgrade"),
+        "checkout_service!": field(FLAG, "whether the webhook has the name and the path of the checkout service; false does "
+                                         "not rule out the service behind a proxy"),
     }),
     "SinkPage": record({
         "items!": field(list_of("Sink"), "all event receivers"),

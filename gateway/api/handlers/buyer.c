@@ -93,7 +93,7 @@ static void write_watch(struct exchange *x, struct json_writer *w, const Holdfas
 {
     struct gateway *g = x->gateway;
     struct buyer_status watched;
-    if (client_format(g->client) < 2 || !buyer_can_watch(b, now_ms, &watched)) {
+    if (!buyer_can_watch(b, now_ms, &watched)) {
         return;
     }
     int64_t claims_ms = claims_change_ms(x, b->sale, s, now_ms);
@@ -129,7 +129,7 @@ static void answer(struct exchange *x, const Holdfast__Buyer *b, const struct sa
     }
     json_put(&w, "next_ms", uint, next_ms);
     json_put(&w, "time", time, now_ms);
-    if (buyer_can_enter(b, s, now_ms) && client_format(g->client) >= 2) {
+    if (buyer_can_enter(b, s, now_ms)) {
         json_put(&w, "can_enter", bool, true);
     }
     if (x->caller.role == ROLE_USER) { /* a back end shows no token of the user's */

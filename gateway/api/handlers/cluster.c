@@ -130,8 +130,7 @@ static void answer(struct exchange *x)
     json_key(&w, STR_LITERAL("postgres"));
     write_postgres(&w, v);
     json_key(&w, STR_LITERAL("orders"));
-    bool counts_orders = v->leader == NULL || v->leader->founding_id != 0; /* older nodes do not */
-    order_history_write(x->gateway->order_history, counts_orders, &w);
+    order_history_write(x->gateway->order_history, &w);
     json_key(&w, STR_LITERAL("backup"));
     write_backup(&w, v);
     response_field(x, "Cache-Control", STR_LITERAL("no-store"));

@@ -15,37 +15,14 @@
 
 #define GRANTS_BATCH_MAX 1000
 
-/* The window is over, the sale is not. */
-static void answer_window_over(struct exchange *x, const Holdfast__Response *r)
-{
-    struct json_writer w =
-        problem_begin(x, PROBLEM_ELIGIBILITY_CLOSED,
-                      "The sale has not ended, but its eligibility window has closed.");
-    const Holdfast__Sale *s = r->sales->items[0];
-    json_put(&w, "eligibility_opens_at", time, s->eligibility_opens_ms);
-    json_put(&w, "eligibility_closes_at", time, s->eligibility_closes_ms);
-    problem_end(x, &w, PROBLEM_ELIGIBILITY_CLOSED);
-}
-
-/* The state machine says SALE_CLOSED, with the phase of a sale that goes on. Under a key that stays
- * the answer, for a replay must give the same as before. */
-static bool refuse_grant(struct exchange *x, const struct reply *r)
-{
-    if (r->result == RESULT_INVALID) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "/use_by",
-                     "This time is in the past, so the eligibility would expire immediately.");
-        return true;
-    }
-    if (r->result != RESULT_SALE_CLOSED || r->sale_phase == SALE_CLOSED) {
-        return false;
-    }
-    upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SALE, UPSTREAM_NEWEST, answer_window_over);
-    return true;
-}
-
 static void granted(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if ((r != NULL && x->key.len == 0 && refuse_grant(x, r)) || !upstream_succeeded(x, c, r)) {
+    if (r != NULL && x->key.len == 0 && r->result == RESULT_INVALID) {
+        problem_send(x, PROBLEM_INVALID_REQUEST, "/use_by",
+                     "This time is in the past, so the eligibility would expire immediately.");
+        return;
+    }
+    if (!upstream_succeeded(x, c, r)) {
         return;
     }
     struct json_writer w = body_begin(x);

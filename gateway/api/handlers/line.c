@@ -170,9 +170,7 @@ static void listed(struct exchange *x, const Holdfast__Response *r)
 static void listed_not_drawn(struct exchange *x, const Holdfast__Response *r)
 {
     struct reply refusal;
-    if (!r->entries->not_drawn) {
-        upstream_answer_outcome(x, CLIENT_UNSUPPORTED, 0);
-    } else if (reply_decode(&refusal, r->entries->refusal.data, r->entries->refusal.len) == 0) {
+    if (reply_decode(&refusal, r->entries->refusal.data, r->entries->refusal.len) == 0) {
         problem_send_reply(x, &refusal);
     } else {
         listed(x, r);

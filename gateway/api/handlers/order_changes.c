@@ -248,8 +248,8 @@ void orders_patch(struct exchange *x)
             f.fault, "", "reference",
             "Send at least one field to change, such as this one. null removes a value.");
     }
-    if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE && !sets_extras &&
-        !sets_exchanges) { /* every format has that */
+    /* A retry must be the same command at every gateway, and release 0.7.0 submits this one. */
+    if (c.order_describe.given == 1u << ORDER_TEXT_REFERENCE && !sets_extras && !sets_exchanges) {
         struct str reference = c.order_describe.reference;
         c = (struct command){.kind = COMMAND_ORDER_REFERENCE,
                              .order_reference = {.order = x->order_id, .reference = reference}};
@@ -267,7 +267,7 @@ static void refunded(struct exchange *x, const struct command *c, const struct r
     struct json_writer w = body_begin(x);
     put_change(&w, c->order_refund.order, r);
     json_put(&w, "refunded_now", int, r->amount);
-    /* Under format 1 an order is refunded once, and whole. */
+    /* A reply that format 1 stored under the key has no total: it refunded the whole order. */
     json_put(&w, "refunded_amount", int, r->refunded_amount != 0 ? r->refunded_amount : r->amount);
     json_put(&w, "currency", text, str_from(r->currency));
     put_deduction(&w, r);

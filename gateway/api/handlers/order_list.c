@@ -1,7 +1,4 @@
-/* GET /v1/orders: the filters, and what a warehouse key may see of the result.
- *
- * A node of an earlier release ignores the filters that it does not know. Its response shows that, and the request is then
- * refused. */
+/* GET /v1/orders: the filters, and what a warehouse key may see of the result. */
 #include "gateway/api/handlers/handlers.h"
 
 #include "base/clock.h"
@@ -145,21 +142,6 @@ static void write_for_warehouse(struct json_writer *w, const Holdfast__Order *or
 
 static void listed(struct exchange *x, const Holdfast__Response *r)
 {
-    bool has_filters = exchange_query(x, "status").ptr != NULL ||
-                       exchange_query(x, "reference").ptr != NULL ||
-                       exchange_query(x, "from").ptr != NULL || exchange_query(x, "to").ptr != NULL;
-    if (has_filters && !r->orders->filtered) {
-        problem_send(x, PROBLEM_UNSUPPORTED, NULL,
-                     "The nodes run an older release that does not support the filters reference, "
-                     "status, from and to.");
-        return;
-    }
-    if (has_shelf_filters(x) && !r->orders->shelf_filtered) {
-        problem_send(x, PROBLEM_UNSUPPORTED, NULL,
-                     "The nodes run an older release that does not support the filters sku and "
-                     "unshipped.");
-        return;
-    }
     if (x->caller.role != ROLE_WAREHOUSE) {
         reads_answer_page(x, r);
         return;

@@ -119,7 +119,7 @@ static void confirm(struct exchange *x, const struct command *c, const struct re
     json_put(&w, "payment_id", text, c->key);
     json_put(&w, "amount", int, c->payment.amount);
     json_put(&w, "currency", text, str_from(c->payment.currency));
-    payment_put_missing(x, &w, r);
+    json_put(&w, "missing", int, r->missing_units);
     body_send(x, &w, 200);
 }
 
@@ -145,9 +145,6 @@ static enum payment_outcome outcome_of(const struct reply *r)
 
 static void paid(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (payment_retry_without_version(x, c, r)) {
-        return;
-    }
     enum payment_outcome outcome = r != NULL ? outcome_of(r) : PAYMENT_OUTCOMES;
     if (outcome == PAYMENT_OUTCOMES) {
         (void)upstream_succeeded(x, c, r);
@@ -186,6 +183,6 @@ void orders_pay(struct exchange *x)
     c.payment.order_version = (uint64_t)version;
     if (body_is_good(x, &f)) {
         c.key = json_payment_keep_id(id, key);
-        payment_submit(x, &c, paid);
+        payment_submit_report(x, &c, paid);
     }
 }

@@ -236,9 +236,6 @@ void orders_place(struct exchange *x)
     /* Only the head is cleared, because the body has room for 100 order lines. */
     memset(&c, 0, offsetof(struct command, order_place));
     c.kind = COMMAND_ORDER_PLACE;
-    if (x->caller.role == ROLE_USER && client_format(x->gateway->client) == 1) {
-        o->price = (struct command_price){false, 0}; /* sale pages always send one */
-    }
     if (x->respond_async) {
         submit_async(x, &c);
     } else {

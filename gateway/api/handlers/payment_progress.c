@@ -40,10 +40,6 @@ static void answer_not_payable(struct exchange *x, const struct reply *r)
 
 static void progress_applied(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (r == NULL && payment_is_too_new(x)) {
-        payment_ignore_type(x);
-        return;
-    }
     if (r == NULL) {
         (void)upstream_succeeded(x, c, r);
         return;
@@ -67,19 +63,10 @@ static void progress_applied(struct exchange *x, const struct command *c, const 
     }
 }
 
-void payment_ignore_progress(struct exchange *x)
-{
-    if (client_format(x->gateway->client) < 5) {
-        payment_ignore_type(x);
-    } else {
-        payment_ignore(x, "NO_PAYMENT", NULL);
-    }
-}
-
 void payment_submit_progress(struct exchange *x, struct command *c)
 {
-    if (payment_format_is_before_5(x) || c->payment_progress.order == 0) {
-        payment_ignore_progress(x);
+    if (c->payment_progress.order == 0) {
+        payment_ignore(x, "NO_PAYMENT", NULL);
     } else {
         upstream_submit_how(x, c, UPSTREAM_ALL, progress_applied);
     }

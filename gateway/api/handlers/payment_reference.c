@@ -11,9 +11,8 @@
  * An order that an exchange created stands for the order that has the payment, so together they count once.
  *
  * The platform repeats what it has told, and meanwhile the buyer may have ordered more. So the order that the payment has paid
- * comes before all these rules, and the node names it with the list. A node of release 0.5.0 or earlier does not, and a
- * concurrent report may pay after the read. Then the stored answer refuses the report, and the paid orders with the reference are
- * tried, newest first. */
+ * comes before all these rules, and the node names it with the list. A concurrent report may pay after that read. Then the stored
+ * answer refuses the report, and the paid orders with the reference are tried, newest first. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include <stdio.h>
@@ -52,7 +51,7 @@ static uint64_t choose(const Holdfast__Orders *orders, enum command_kind kind, s
     uint64_t only = 0, best = 0;
     size_t preferred = 0;
     *count = 0;
-    for (size_t i = 0; orders != NULL && i < orders->n_items; i++) {
+    for (size_t i = 0; i < orders->n_items; i++) {
         const Holdfast__Order *o = orders->items[i];
         if (o->status == ORDER_CANCELLED || is_counted(orders, i)) {
             continue;
@@ -78,11 +77,6 @@ static struct str describe(struct str unreadable, const char *reference,
         text.len--;
     }
     return text;
-}
-
-static const Holdfast__Orders *orders_in(const Holdfast__Response *r)
-{
-    return r->orders->filtered ? r->orders : NULL;
 }
 
 static struct str payment_id(const struct command *c)
@@ -113,9 +107,9 @@ static void applied_or_other(struct exchange *x, const struct command *c, const 
 static void found_others(struct exchange *x, const Holdfast__Response *r)
 {
     struct command c;
-    const Holdfast__Orders *orders = orders_in(r);
+    const Holdfast__Orders *orders = r->orders;
     uint64_t next = 0;
-    for (size_t i = 0; orders != NULL && i < orders->n_items; i++) {
+    for (size_t i = 0; i < orders->n_items; i++) {
         const Holdfast__Order *o = orders->items[i];
         uint64_t id = paying_order(o);
         bool is_left = x->order_id == 0 || id < x->order_id;
@@ -152,7 +146,7 @@ static void found(struct exchange *x, const Holdfast__Response *r)
     CHECK(command_decode(&c, x->command.bytes, x->command.size) == 0);
     uint64_t order = r->orders->paid_order;
     if (order == 0) {
-        order = choose(orders_in(r), c.kind, &count);
+        order = choose(r->orders, c.kind, &count);
     }
     if (c.kind == COMMAND_PAYMENT_REFUNDED) { /* without an order, the payment tells it */
         c.payment_refunded.order = order;
@@ -174,9 +168,22 @@ static void found(struct exchange *x, const Holdfast__Response *r)
     payment_submit_report(x, &c, r->orders->paid_order != 0 ? payment_applied : applied_or_other);
 }
 
+/* Encodes the command into x->command, where it waits while orders are read. Returns false after responding. */
+static bool keep_command(struct exchange *x, const struct command *c)
+{
+    uint8_t bytes[EXCHANGE_COMMAND_INLINE]; /* The texts of c can point into x->command. */
+    x->command.size = command_encode(c, bytes, sizeof bytes);
+    if (x->command.size == 0) {
+        problem_send(x, PROBLEM_INVALID_REQUEST, "", "The values contradict each other.");
+        return false;
+    }
+    memcpy(x->command.bytes, bytes, x->command.size);
+    return true;
+}
+
 void payment_find_order(struct exchange *x, struct command *c, struct str reference)
 {
-    if (!payment_keep(x, c)) {
+    if (!keep_command(x, c)) {
         return;
     }
     CHECK(str_copy(x->refusal_memory, sizeof x->refusal_memory, reference));

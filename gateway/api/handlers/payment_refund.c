@@ -81,31 +81,8 @@ static void answer_refunded(struct exchange *x, const struct command *c, const s
     payment_outcome_end(x, &w);
 }
 
-/* Format 1 knows no refunds of the platform's, format 2 no as_of: there the total can only grow. */
-static void refund_unsupported(struct exchange *x, const struct command *refund)
-{
-    struct command c = *refund;
-    c.payment_refunded.as_of_ms = 0;
-    if (refund->payment_refunded.as_of_ms == 0) {
-        payment_ignore(x, "NO_PAYMENT",
-                       "Recording a refund from the payment platform requires data format 2. "
-                       "If the payment was refunded in full, record that with "
-                       "`holdfastctl order refund`, which transfers no money.");
-    } else if (c.payment_refunded.amount > 0) {
-        payment_submit_refund(x, &c);
-    } else {
-        payment_ignore(x, "NO_PAYMENT",
-                       "In this cluster's data format, a total of 0 has no effect: the refunds "
-                       "already recorded remain.");
-    }
-}
-
 static void refund_applied(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (r == NULL && x->command.outcome == CLIENT_UNSUPPORTED) {
-        refund_unsupported(x, c);
-        return;
-    }
     if (r == NULL) {
         (void)upstream_succeeded(x, c, r);
         return;

@@ -1,7 +1,4 @@
-/* Payment events of the type payment.succeeded: money came, and what became of it.
- *
- * Clusters under format 1 have an older command, which cannot record a payment without an order:
- * that one is answered with 404. Before format 5 a payment is reported without its extras. */
+/* Payment events of the type payment.succeeded: money came, and what became of it. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include <stdio.h>
@@ -14,30 +11,6 @@
 #include "proto/problem/late_refusal.h"
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
-
-#define OLD_FORMAT_MS 10000 /* then ask again whether the cluster knows reports */
-
-static void refuse_unknown_order(struct exchange *x)
-{
-    char faults[PAYMENT_FAULTS_SIZE];
-    json_payment_explain(x->faults, faults);
-    struct json_writer w =
-        problem_begin(x, PROBLEM_NOT_FOUND, faults[0] != '\0' ? faults : "No order has this ID.");
-    json_put(&w, "subject", text, STR_LITERAL("order"));
-    problem_end(x, &w, PROBLEM_NOT_FOUND);
-}
-
-static void submit_old(struct exchange *x, const struct command *report, exchange_reply_cb done)
-{
-    struct command c = *report;
-    c.kind = COMMAND_PAYMENT_APPLY;
-    c.payment.has_extras = false;
-    if (c.payment.order == 0) {
-        refuse_unknown_order(x);
-    } else {
-        payment_submit(x, &c, done);
-    }
-}
 
 /* The successor of an exchanged order is paid: only that of a cancelled one can take the money. */
 static bool is_replaced(const struct reply *r)
@@ -54,7 +27,7 @@ static void explain_extras(const struct exchange *x, const struct command *c, co
     const char *cause = payment_explain_mismatch(r);
     if (cause != NULL) {
         snprintf(out, size, " %s", cause);
-    } else if (x->fault.set && client_format(x->gateway->client) >= 5) {
+    } else if (x->fault.set) {
         snprintf(out, size, " Its extras were ignored because of %s: %s", x->fault.field,
                  x->fault.detail);
     } else if (c->payment.has_extras) {
@@ -62,12 +35,6 @@ static void explain_extras(const struct exchange *x, const struct command *c, co
                  " The order lines plus the payment's extras (%s) do not match the payment either.",
                  money_format(extras_sum(&c->payment.extras), c->payment.currency, sum));
     }
-}
-
-/* Data format 1 ignores a second report with the same ID. */
-static const char *id_for_correction(const struct command *c)
-{
-    return c->kind == COMMAND_PAYMENT_APPLY ? "a new payment_id" : "the same payment_id";
 }
 
 /* Why the order cannot take the money, and what to do. */
@@ -98,15 +65,15 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
                  : r->order_status == ORDER_PAID    ? "The order is already paid"
                                                     : "The order has been or will be refunded");
     } else if ((x->faults & (PAYMENT_AMOUNT_UNREADABLE | PAYMENT_CURRENCY_UNREADABLE)) != 0) {
-        snprintf(out, PAYMENT_DETAIL_SIZE, "Report the payment again with %s, or refund it.",
-                 id_for_correction(c));
+        snprintf(out, PAYMENT_DETAIL_SIZE,
+                 "Report the payment again with the same payment_id, or refund it.");
     } else {
         char paid[MONEY_TEXT_SIZE], owed[MONEY_TEXT_SIZE];
         snprintf(out, PAYMENT_DETAIL_SIZE,
                  "The payment is %s, but the order costs %s. Refund the payment. If only the "
-                 "report was wrong, correct it and send it with %s instead.",
+                 "report was wrong, correct it and send it with the same payment_id instead.",
                  money_format(c->payment.amount, c->payment.currency, paid),
-                 money_format(r->amount, r->currency, owed), id_for_correction(c));
+                 money_format(r->amount, r->currency, owed));
         if (strcmp(c->payment.currency, r->currency) == 0) {
             explain_extras(x, c, r, out + strlen(out), PAYMENT_DETAIL_SIZE - strlen(out));
         }
@@ -116,8 +83,7 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
 /* A basket that costs nothing: there is no money to return. */
 static bool is_nothing(const struct command *c)
 {
-    return c->kind == COMMAND_PAYMENT_REPORT && c->payment.amount == 0 &&
-           strcmp(c->payment.currency, CURRENCY_UNREADABLE) != 0;
+    return c->payment.amount == 0 && strcmp(c->payment.currency, CURRENCY_UNREADABLE) != 0;
 }
 
 /* It may be other money, which no order and no list has: whoever reads the log can look into it. */
@@ -174,7 +140,7 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
         json_put(&w, "order_currency", text, str_from(r->currency));
     }
     if (outcome == PAYMENT_PAID) {
-        payment_put_missing(x, &w, r);
+        json_put(&w, "missing", int, r->missing_units);
     }
     payment_put_review(&w, r);
     payment_outcome_end(x, &w);
@@ -183,21 +149,6 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
 /* Only what a repetition gives again: see response.h. */
 void payment_applied(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (payment_retry_without_version(x, c, r)) {
-        return;
-    }
-    if (r == NULL && c->payment.has_extras && payment_is_too_new(x)) {
-        struct command plain = *c;
-        plain.payment.has_extras = false;
-        payment_submit_report(x, &plain, x->command.done);
-        return;
-    }
-    if (r == NULL && x->command.outcome == CLIENT_UNSUPPORTED &&
-        c->kind == COMMAND_PAYMENT_REPORT) { /* the cluster's format has no reports yet */
-        x->gateway->reports_unsupported_ms = uv_now(x->gateway->http.loop) + OLD_FORMAT_MS;
-        submit_old(x, c, x->command.done);
-        return;
-    }
     if (r == NULL) {
         (void)upstream_succeeded(x, c, r);
         return;
@@ -217,8 +168,6 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
     case RESULT_AMOUNT_MISMATCH:
         if (is_nothing(c)) {
             ignore_nothing(x, c, r);
-        } else if (r->result == RESULT_NOT_FOUND && c->kind == COMMAND_PAYMENT_APPLY) {
-            refuse_unknown_order(x);
         } else {
             tell(x, c, r, r->result == RESULT_NOT_FOUND ? PAYMENT_UNMATCHED : PAYMENT_REJECTED);
         }
@@ -236,10 +185,5 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
 
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done)
 {
-    c->payment.has_extras = c->payment.has_extras && !payment_format_is_before_5(x);
-    if (uv_now(x->gateway->http.loop) < x->gateway->reports_unsupported_ms) {
-        submit_old(x, c, done);
-    } else {
-        payment_submit(x, c, done);
-    }
+    upstream_submit_how(x, c, UPSTREAM_ALL, done);
 }

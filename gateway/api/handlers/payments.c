@@ -117,8 +117,8 @@ static void record_progress(struct exchange *x, const struct payment_body *body)
                         .scope = STR_LITERAL("pay"),
                         .payment_progress = {body->order, body->id, body->failed}};
     x->faults = body->faults;
-    if (payment_format_is_before_5(x) || body->faults != 0) {
-        payment_ignore_progress(x);
+    if (body->faults != 0) {
+        payment_ignore(x, "NO_PAYMENT", NULL);
     } else if (body->reference.len > 0) {
         c.payment_progress.order = UINT64_MAX; /* until it is found: the command needs one */
         payment_find_order(x, &c, body->reference);
@@ -145,7 +145,10 @@ void payments_event(struct exchange *x)
     } else if (body.pending || body.failed) {
         record_progress(x, &body);
     } else if (body.type.ptr != NULL) {
-        payment_ignore_type(x);
+        x->faults = 0;
+        payment_ignore(x, "NO_PAYMENT",
+                       "Only events of the types payment.succeeded, payment.refunded, "
+                       "payment.pending and payment.failed are recorded.");
     } else {
         payment_ignore(
             x, "NO_PAYMENT",

@@ -11,7 +11,7 @@
 const Holdfast__Page *sale_page_of(const Holdfast__Sale *s)
 {
     static const Holdfast__Page empty = HOLDFAST__PAGE__INIT;
-    return s != NULL && s->page != NULL ? s->page : &empty; /* older nodes have none */
+    return s != NULL ? s->page : &empty;
 }
 
 static void answer(struct exchange *x, const Holdfast__Sale *s)

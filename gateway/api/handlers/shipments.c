@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "gateway/api/request/body.h"
 #include "gateway/api/request/json_order.h"
 #include "gateway/api/response.h"
@@ -69,11 +70,7 @@ static void refuse_with_order_line(struct exchange *x, const Holdfast__Response 
 
 static void respond(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (r == NULL) { /* An older format needs a raise, however many order lines there are. */
-        upstream_answer_outcome(x, x->command.outcome, x->command.submit.retry_after_ms);
-        return;
-    }
-    if (r->result == RESULT_NOT_ON_HAND) {
+    if (r != NULL && r->result == RESULT_NOT_ON_HAND) {
         upstream_put_fields(x, c, r);
         x->not_on_hand = *r;
         upstream_get(x, HOLDFAST__REQUEST__BODY_GET_ORDER, UPSTREAM_NEWEST | UPSTREAM_ALL,
@@ -83,6 +80,7 @@ static void respond(struct exchange *x, const struct command *c, const struct re
     if (!upstream_succeeded(x, c, r)) {
         return;
     }
+    CHECK(r != NULL);
     struct json_writer w = body_begin(x);
     json_put(&w, "order_id", order_id, c->order_ship.order);
     json_put(&w, "status", text, str_from(order_status_name((enum order_status)r->order_status)));

@@ -1,6 +1,4 @@
-/* The list of SKUs and the history of one, with their query parameters.
- *
- * A node of an earlier release ignores these parameters. Its response shows that, and the request is then refused. */
+/* The list of SKUs and the history of one, with their query parameters. */
 #include "gateway/api/handlers/handlers.h"
 
 #include "gateway/api/request/query_plus.h"
@@ -33,18 +31,6 @@ static bool is_prefix(struct str text)
     return text.len <= ID_SIZE_MAX && str_is_name(trimmed, ID_SIZE_MAX);
 }
 
-static void send_skus(struct exchange *x, const Holdfast__Response *r)
-{
-    bool has_filters = exchange_query(x, "prefix").len > 0 || exchange_query(x, "stock").len > 0;
-    if (has_filters && !r->skus->filtered) {
-        problem_send(x, PROBLEM_UNSUPPORTED, NULL,
-                     "The nodes run an older release that does not support the filters prefix and "
-                     "stock.");
-        return;
-    }
-    reads_answer_page(x, r);
-}
-
 void skus_list(struct exchange *x)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
@@ -68,30 +54,15 @@ void skus_list(struct exchange *x)
         list.prefix = (char *)(uintptr_t)prefix.ptr;
     }
     if (reads_page(x, &list)) {
-        upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_SKUS, &list, 0, send_skus);
+        upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_SKUS, &list, 0, reads_answer_page);
     }
-}
-
-static bool wants_shipments(const struct exchange *x)
-{
-    return str_equal(exchange_query(x, "shipments"), STR_LITERAL("true"));
-}
-
-static void send_changes(struct exchange *x, const Holdfast__Response *r)
-{
-    if (wants_shipments(x) && !r->stock_changes->has_shipments) {
-        problem_send(x, PROBLEM_UNSUPPORTED, NULL,
-                     "The nodes run an older release that cannot list shipments.");
-        return;
-    }
-    reads_answer_page(x, r);
 }
 
 void skus_list_changes(struct exchange *x)
 {
     struct str shipments = exchange_query(x, "shipments");
-    if (shipments.ptr != NULL && !wants_shipments(x) &&
-        !str_equal(shipments, STR_LITERAL("false"))) {
+    bool with_shipments = str_equal(shipments, STR_LITERAL("true"));
+    if (shipments.ptr != NULL && !with_shipments && !str_equal(shipments, STR_LITERAL("false"))) {
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:shipments",
                      "shipments must be true or false.");
         return;
@@ -104,6 +75,6 @@ void skus_list_changes(struct exchange *x)
     list.sku = (char *)(uintptr_t)x->params[0].ptr;
     list.cursor = page.cursor;
     list.limit = page.limit;
-    list.with_shipments = wants_shipments(x);
-    upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list, 0, send_changes);
+    list.with_shipments = with_shipments;
+    upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list, 0, reads_answer_page);
 }

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/check.h"
 #include "gateway/api/request/body.h"
 #include "gateway/api/request/json_lists.h"
 #include "gateway/api/request/json_lookup.h"
@@ -83,24 +82,8 @@ void skus_look_up(struct exchange *x)
     upstream_read(x, HOLDFAST__REQUEST__BODY_GET_SKUS, &get, 0, looked_up);
 }
 
-/* A node of an earlier release cannot even decode a field that came later. */
-static bool is_too_new(const struct exchange *x)
-{
-    return x->command.outcome == CLIENT_UNSUPPORTED || x->command.outcome == CLIENT_MALFORMED;
-}
-
 static void was_put(struct exchange *x, const struct command *c, const struct reply *r)
 {
-    if (r == NULL && c->sku_put.sets_floor && c->sku_put.floor == 0 && is_too_new(x)) {
-        struct command plain = *c; /* In an older format, every floor is 0. */
-        plain.sku_put.sets_floor = false;
-        upstream_submit_how(x, &plain, UPSTREAM_ALL, was_put);
-        return;
-    }
-    if (!upstream_succeeded(x, c, r)) {
-        return;
-    }
-    CHECK(r != NULL);
     struct json_writer w = body_begin(x);
     json_put(&w, "id", text, c->sku_put.sku);
     json_put(&w, "title", text, c->sku_put.title);
@@ -138,7 +121,7 @@ void skus_put(struct exchange *x)
     json_read_over(&f, "stock_version");
     json_read_over(&f, "moved_at");
     if (body_is_good(x, &f)) {
-        upstream_submit_how(x, &c, UPSTREAM_ALL, was_put);
+        upstream_submit(x, &c, was_put);
     }
 }
 

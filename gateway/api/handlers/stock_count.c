@@ -55,28 +55,12 @@ bool stock_count_needs_withheld(const struct stock_count *count)
     return count->unshipped < 0 || (count->sold >= 0 && count->unshipped > count->sold);
 }
 
-Holdfast__ListStockChanges stock_count_ledger_page(const struct stock_count *count,
-                                                   const char *cursor)
+enum withheld_source stock_count_withheld_source(const Holdfast__NodeStatusResult *leader)
 {
-    Holdfast__ListStockChanges list = HOLDFAST__LIST_STOCK_CHANGES__INIT;
-    list.sku = (char *)(uintptr_t)count->sku.ptr;
-    list.cursor = (char *)(uintptr_t)cursor;
-    list.limit = HELD_BACK_PAGE_ITEMS;
-    list.held_back = true;
-    return list;
-}
-
-bool stock_count_take_withheld(struct stock_count *count, const Holdfast__Response *r)
-{
-    if (r->body_case == HOLDFAST__RESPONSE__BODY_SKUS) {
-        count->withheld = withheld_of_sku(r->skus->items[0]);
-        return false;
+    if (!leader->knows_withheld && !leader->persister_configured) {
+        return WITHHELD_NONE;
     }
-    if (held_back_add_page(&count->ledger, r)) {
-        return true;
-    }
-    count->withheld = held_back_units(&count->ledger);
-    return false;
+    return withheld_source_of(leader);
 }
 
 struct command stock_count_undated(const struct stock_count *count)
@@ -173,41 +157,28 @@ static void date_count(struct exchange *x)
     }
 }
 
-static void read_ledger(struct exchange *x, const char *cursor);
-
 static void take_withheld(struct exchange *x, const Holdfast__Response *r)
 {
     if (upstream_is_there(r)) {
-        if (stock_count_take_withheld(&x->count, r)) {
-            read_ledger(x, r->next_cursor);
-        } else {
-            date_count(x);
-        }
-    } else if (r != NULL && (held_back_has_no_ledger(r->status) ||
-                             (r->archive_away && !stock_count_needs_withheld(&x->count)))) {
+        x->count.withheld = withheld_of_sku(r->skus->items[0]);
         date_count(x);
+    } else if (upstream_is_absent(r)) {
+        date_count(x); /* The cluster refuses the count, and stores that under its key. */
     } else {
         (void)upstream_found(x, r);
     }
 }
 
-static void read_ledger(struct exchange *x, const char *cursor)
-{
-    Holdfast__ListStockChanges list = stock_count_ledger_page(&x->count, cursor);
-    upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list,
-                  UPSTREAM_NEWEST | UPSTREAM_ALL, take_withheld);
-}
-
 static void take_leader_status(struct exchange *x, const Holdfast__Response *r)
 {
-    enum withheld_source source = withheld_source_of(r->node_status);
+    enum withheld_source source = stock_count_withheld_source(r->node_status);
     if (source == WITHHELD_IN_SKU) {
         upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SKU, UPSTREAM_NEWEST | UPSTREAM_ALL,
                      take_withheld);
-    } else if (source == WITHHELD_IN_LEDGER) {
-        read_ledger(x, "");
-    } else {
+    } else if (source == WITHHELD_NONE || !stock_count_needs_withheld(&x->count)) {
         date_count(x);
+    } else {
+        problem_send_retry(x, PROBLEM_ARCHIVE_AWAY, STOCK_COUNT_WITHHELD_UNKNOWN, PROBLEM_RETRY_MS);
     }
 }
 

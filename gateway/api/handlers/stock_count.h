@@ -6,11 +6,15 @@
 #include "proto/command/reply.h"
 #include "proto/json/json_read.h"
 #include "proto/problem/problem.h"
-#include "proto/recovery/held_back.h"
 #include "proto/recovery/withheld.h"
 
 #define STOCK_COUNT_DETAIL_SIZE 192
 #define STOCK_RETRY_TOTALS_MAX  8 /* Further totals are not tried. */
+
+/* The detail of ARCHIVE_AWAY for a count that needs withheld units which the cluster does not know yet. */
+#define STOCK_COUNT_WITHHELD_UNKNOWN                                                               \
+    "This count depends on the units that a restore has withheld, and the cluster has not read "   \
+    "them from PostgreSQL yet. Try again with the same key."
 
 struct exchange;
 
@@ -23,7 +27,6 @@ struct stock_count {
     int64_t stock_version;   /* 0: not given */
     int64_t unshipped, sold; /* -1: not given */
     int64_t withheld;
-    struct held_back ledger; /* the pages that were read so far, for WITHHELD_IN_LEDGER */
 };
 
 /* Reads all fields but the SKU. */
@@ -32,12 +35,8 @@ struct stock_count stock_count_read(struct json_fields *f, struct str sku);
 /* Whether held-back units can change the outcome, so that a restored cluster must read them. */
 bool stock_count_needs_withheld(const struct stock_count *count);
 
-/* The request for a page of the SKU's ledger. It borrows its texts. */
-Holdfast__ListStockChanges stock_count_ledger_page(const struct stock_count *count,
-                                                   const char *cursor);
-
-/* Takes the withheld units from a response with the SKU or with a page of its ledger. Returns whether the next page is needed. */
-bool stock_count_take_withheld(struct stock_count *count, const Holdfast__Response *r);
+/* As withheld_source_of, but WITHHELD_NONE if the cluster has no PostgreSQL from which it could ever learn the units. */
+enum withheld_source stock_count_withheld_source(const Holdfast__NodeStatusResult *leader);
 
 /* The command less the held-back units, without regard to `sold`. */
 struct command stock_count_undated(const struct stock_count *count);

@@ -70,10 +70,7 @@ static void add_command(struct command_batch *commands, const struct count_item 
             commands, &c, PROBLEM_NO_LEADER,
             "The SKU could not be read in time. Try again with the same key.");
     } else if (item->lacks_withheld) {
-        command_batch_add_refused(
-            commands, &c, PROBLEM_ARCHIVE_AWAY,
-            "After a restore, this count needs the stock history, which "
-            "PostgreSQL did not supply in time. Try again with the same key.");
+        command_batch_add_refused(commands, &c, PROBLEM_ARCHIVE_AWAY, STOCK_COUNT_WITHHELD_UNKNOWN);
     } else {
         command_batch_add_refused(commands, &c, problem, detail);
     }
@@ -96,19 +93,14 @@ static void submit(struct count_batch *b)
 static void read_withheld_cb(struct client_call *call, enum client_outcome outcome,
                              const Holdfast__Response *r);
 
-static void read_withheld(struct count_item *item, const char *cursor)
+static void read_withheld(struct count_item *item)
 {
     struct count_batch *b = item->batch;
     struct gateway *g = b->exchange->gateway;
-    Holdfast__ListStockChanges list = stock_count_ledger_page(&item->count, cursor);
     Holdfast__GetSku sku = HOLDFAST__GET_SKU__INIT;
-    sku.id = list.sku;
-    Holdfast__Request request =
-        b->source == WITHHELD_IN_SKU
-            ? upstream_request(HOLDFAST__REQUEST__BODY_GET_SKU, &sku)
-            : upstream_request(HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list);
+    sku.id = (char *)(uintptr_t)item->count.sku.ptr;
+    Holdfast__Request request = upstream_request(HOLDFAST__REQUEST__BODY_GET_SKU, &sku);
     request.consistency = HOLDFAST__CONSISTENCY__CONSISTENCY_STRONG;
-    item->lacks_withheld = true;
     if (uv_now(g->http.loop) < b->read_deadline_ms &&
         client_call(g->client, &item->call, &request, CLIENT_TARGET_LEADER, b->read_deadline_ms,
                     read_withheld_cb) == CLIENT_OK) {
@@ -120,8 +112,9 @@ static void read_or_submit(struct count_batch *b)
 {
     while (b->next < b->count && b->reading < READS_MAX) {
         struct count_item *item = &b->items[b->next++];
-        if (stock_count_needs_withheld(&item->count)) {
-            read_withheld(item, "");
+        item->lacks_withheld = stock_count_needs_withheld(&item->count);
+        if (item->lacks_withheld && b->source == WITHHELD_IN_SKU) {
+            read_withheld(item);
         }
     }
     if (b->reading > 0) {
@@ -140,15 +133,11 @@ static void read_withheld_cb(struct client_call *call, enum client_outcome outco
     exchange_enter(x, HELD_BY_CALL);
     b->reading--;
     if (outcome == CLIENT_OK) {
-        Holdfast__Response__BodyCase expected = b->source == WITHHELD_IN_SKU
-                                                    ? HOLDFAST__RESPONSE__BODY_SKUS
-                                                    : HOLDFAST__RESPONSE__BODY_STOCK_CHANGES;
-        bool is_found = upstream_is_there(r) && r->body_case == expected;
-        if (is_found && stock_count_take_withheld(&item->count, r)) {
-            read_withheld(item, r->next_cursor);
-        } else if (is_found || held_back_has_no_ledger(r->status)) {
-            item->lacks_withheld = false;
+        bool is_found = upstream_is_there(r) && r->body_case == HOLDFAST__RESPONSE__BODY_SKUS;
+        if (is_found) {
+            item->count.withheld = withheld_of_sku(r->skus->items[0]);
         }
+        item->lacks_withheld = !is_found && !upstream_is_absent(r);
     }
     read_or_submit(b);
     exchange_leave(x);
@@ -161,7 +150,7 @@ static void check_restored(struct exchange *x, const Holdfast__Response *r)
         free(b);
         return;
     }
-    b->source = withheld_source_of(r->node_status);
+    b->source = stock_count_withheld_source(r->node_status);
     if (b->source != WITHHELD_NONE) {
         /* The other half of the time is left for the commands. */
         b->read_deadline_ms = (uv_now(x->gateway->http.loop) + x->deadline_ms) / 2;
@@ -218,18 +207,18 @@ void stock_counts_post(struct exchange *x)
     struct count_batch *b = check_calloc(1, sizeof *b + count * sizeof b->items[0]);
     b->exchange = x;
     b->count = count;
-    bool needs_ledger = false;
+    bool needs_withheld = false;
     json_t *skus = json_object();
     for (size_t i = 0; i < count && !x->fault.set; i++) {
         struct json_fields element = json_read_element(&f, "counts", counts, i);
         b->items[i].batch = b;
         read_item(&element, skus, &b->items[i]);
-        needs_ledger = needs_ledger || stock_count_needs_withheld(&b->items[i].count);
+        needs_withheld = needs_withheld || stock_count_needs_withheld(&b->items[i].count);
     }
     json_decref(skus);
     if (body_is_refused(x)) {
         free(b);
-    } else if (needs_ledger) {
+    } else if (needs_withheld) {
         Holdfast__NodeStatus status = HOLDFAST__NODE_STATUS__INIT;
         x->count_batch = b;
         upstream_read(x, HOLDFAST__REQUEST__BODY_NODE_STATUS, &status,

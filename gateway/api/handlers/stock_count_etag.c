@@ -3,7 +3,7 @@
  * The second reading can differ in a retry, whose command then gets IDEMPOTENCY_KEY_REUSED. The gateway then submits the
  * totals that the first request may have had. The cluster replays the right one and refuses the others. They come from:
  *
- *     the stored response   A leader of release 0.5.0 or older reveals it only if it is a refusal.
+ *     the stored response   It has the change that the first request made, or was refused for.
  *     the SKU               It still has that total unless its stock was changed again.
  *     the ledger            It needs PostgreSQL, and also has the sold units at the time of each count.
  *
@@ -18,7 +18,7 @@
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/dated_count.h"
 
-#define UNDATED (-1) /* in place of a total: what a gateway of release 0.5.0 or older submits */
+#define LEDGER_ENTRIES 500 /* the newest ones, in which a retry looks for its count */
 
 static void try_next_total(struct exchange *x);
 
@@ -70,13 +70,20 @@ static void add_from_entry(struct exchange *x, const Holdfast__StockChange *entr
     }
 }
 
+/* PostgreSQL is away, or the cluster has none, or the SKU has no ledger. */
+static bool lacks_ledger(const Holdfast__Response *r)
+{
+    return r->archive_away || r->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED ||
+           r->status == HOLDFAST__STATUS__STATUS_NOT_FOUND;
+}
+
 static void add_from_ledger(struct exchange *x, const Holdfast__Response *r)
 {
     if (upstream_is_there(r)) {
         for (size_t i = 0; i < r->stock_changes->n_items; i++) {
             add_from_entry(x, r->stock_changes->items[i]);
         }
-    } else if (r == NULL || !(r->archive_away || held_back_has_no_ledger(r->status))) {
+    } else if (r == NULL || !lacks_ledger(r)) {
         (void)upstream_found(x, r);
         return;
     } else if (x->count_retry.sold_now != precondition_sold(x)) {
@@ -109,14 +116,12 @@ static void try_next_total(struct exchange *x)
     struct stock_retry *retry = &x->count_retry;
     if (retry->totals_tried < retry->totals_count) {
         struct command c = stock_count_undated(&x->count);
-        int64_t total = retry->totals[retry->totals_tried++];
-        if (total != UNDATED) {
-            dated_count_set_total(&c, total);
-        }
+        dated_count_set_total(&c, retry->totals[retry->totals_tried++]);
         upstream_submit_how(x, &c, UPSTREAM_ALL, tried_total);
     } else if (!retry->has_read_ledger) {
-        Holdfast__ListStockChanges list = stock_count_ledger_page(&x->count, "");
-        list.held_back = false; /* It looks for an ordinary count. */
+        Holdfast__ListStockChanges list = HOLDFAST__LIST_STOCK_CHANGES__INIT;
+        list.sku = (char *)(uintptr_t)x->count.sku.ptr;
+        list.limit = LEDGER_ENTRIES;
         retry->has_read_ledger = true;
         upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, &list,
                       UPSTREAM_NEWEST | UPSTREAM_ALL, add_from_ledger);
@@ -125,7 +130,7 @@ static void try_next_total(struct exchange *x)
     }
 }
 
-/* The key is known to the cluster. r has its stored response, if the leader reveals it. */
+/* The key is known to the cluster. r has its stored response, if that is a count's. */
 static void begin_retry(struct exchange *x, const Holdfast__Response *r)
 {
     struct stock_retry *retry = &x->count_retry;
@@ -148,7 +153,6 @@ static void begin_retry(struct exchange *x, const Holdfast__Response *r)
         }
     }
     add_if_possible(x, retry->received_now, retry->sold_now);
-    add_total(retry, UNDATED);
     try_next_total(x);
 }
 

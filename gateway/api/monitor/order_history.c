@@ -151,7 +151,7 @@ static void write_list(const struct order_steps *s, uint64_t steps, struct json_
     json_array_end(w);
 }
 
-void order_history_write(const struct order_history *h, bool of_cluster, struct json_writer *w)
+void order_history_write(const struct order_history *h, struct json_writer *w)
 {
     const struct order_steps *s = h->gateway->board->order_steps;
     uint64_t steps = s->count;
@@ -162,10 +162,8 @@ void order_history_write(const struct order_history *h, bool of_cluster, struct 
         json_put(w, "until", time, until_ms);
     }
     write_list(s, steps, w, STR_LITERAL("placed"), offsetof(struct step, orders.placed));
-    if (of_cluster) {
-        write_list(s, steps, w, STR_LITERAL("cluster_placed"),
-                   offsetof(struct step, orders.cluster_placed));
-    }
+    write_list(s, steps, w, STR_LITERAL("cluster_placed"),
+               offsetof(struct step, orders.cluster_placed));
     write_list(s, steps, w, STR_LITERAL("refused"), offsetof(struct step, orders.refused));
     write_list(s, steps, w, STR_LITERAL("turned_away"), offsetof(struct step, orders.turned_away));
     write_list(s, steps, w, STR_LITERAL("p50_us"), offsetof(struct step, p50_us));

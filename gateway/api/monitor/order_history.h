@@ -19,7 +19,7 @@ void order_history_start(struct order_history *h);
 void order_history_close(struct order_history *h);
 void order_history_destroy(struct order_history *h);
 
-/* An object with a list for each figure, oldest step first. of_cluster: also the orders of all gateways. */
-void order_history_write(const struct order_history *h, bool of_cluster, struct json_writer *w);
+/* An object with a list for each figure, oldest step first. */
+void order_history_write(const struct order_history *h, struct json_writer *w);
 
 #endif

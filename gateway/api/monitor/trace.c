@@ -233,7 +233,7 @@ static void write_nodes(struct span_writer *s, const struct client_trace *c)
         const struct submit_times_follower *f = &t->followers[i];
         uint64_t way_ns = f->acknowledged_ns - t->proposed_ns - f->held_ns;
         if (f->held_ns == 0 || f->held_ns > f->acknowledged_ns - t->proposed_ns) {
-            continue; /* a node of an older release does not say */
+            continue; /* the follower has reported no usable time */
         }
         uint64_t end_ns = f->acknowledged_ns - way_ns / 2 + shift_ns;
         begin_process(s, f->node);

@@ -3,10 +3,7 @@
  * Happy path: If-Match with one ETag, or `*` for what has none → the state machine compares, in the same step as the
  * change, so of two requests that expect the same one is refused.
  * What it cannot compare (several ETags, those of If-None-Match) is looked at in front of the handler. The version that
- * was found is then the one that is expected.
- *
- * Before data format 3 only commands with a field for it (ROUTE_BY_FIELD) are compared there, and the others
- * looked at, too: two requests of the same moment can both succeed then. */
+ * was found is then the one that is expected. */
 #include "gateway/api/request/precondition.h"
 
 #include "gateway/api/request/route_parts.h"
@@ -14,14 +11,11 @@
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
 
-#define CONDITION_FORMAT 3
-
 /* The state machine compares: in the command's own field, or because each command of this kind can name what it
- * expects, since data format 3. Nothing can change what is always there. */
+ * expects. Nothing can change what is always there. */
 static bool is_by_command(const struct exchange *x)
 {
-    return x->route->subject != ABOUT_PLACE && !(x->route->flags & ROUTE_BY_FIELD) &&
-           client_format(x->gateway->client) >= CONDITION_FORMAT;
+    return x->route->subject != ABOUT_PLACE && !(x->route->flags & ROUTE_BY_FIELD);
 }
 
 /* ---- what only the resource itself can tell ---- */

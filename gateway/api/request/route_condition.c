@@ -1,7 +1,7 @@
 /* Owns: how preconditions are written (RFC 9110 §13): If-Match before If-None-Match, strong comparison for the first,
  * weak for the second. What they mean for each route that writes: precondition.c.
  *
- * An ETag is "VERSION" or "VERSION.HASH". That of a SKU is "VERSION.RECEIVED.SOLD.HASH", without SOLD up to release 0.5.0.
+ * An ETag is "VERSION" or "VERSION.HASH". That of a SKU is "VERSION.RECEIVED.SOLD.HASH".
  * A write compares only the version, and a change of stock RECEIVED too: the rest changes with each order.
  *
  * Failure modes: malformed → 400; needed and missing → 428; not met, whatever the resource is like → 412. */
@@ -23,7 +23,7 @@ static bool take_number(struct str *text, uint64_t *value)
     return ends;
 }
 
-/* "7" or "7.hash" (as GET gives it) → 7; 0: not ours. "7.14.hash" → both numbers for a change of stock. */
+/* "7" or "7.hash" (as GET gives it) → 7; 0: not ours. "7.14.3.hash" → the first two numbers for a change of stock. */
 static uint64_t version_of(struct str opaque, bool of_stock)
 {
     uint64_t version, units;

@@ -11,7 +11,6 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "net/client/client_shared.h"
-#include "proto/format_rules.h"
 
 static struct json_fault fault_of(const struct command_line *lines, uint32_t count,
                                   const char *path)
@@ -47,13 +46,6 @@ bool catalogue_check_refuse(struct exchange *x, const struct command *c)
     const struct command_line *lines = NULL;
     uint32_t count = command_lines(c, &lines);
     return refuse_lines(x, lines, count);
-}
-
-/* Whether the cluster's data format is known to have no catalogues. */
-static bool catalogue_is_unsupported(const struct gateway *g)
-{
-    uint32_t format = client_format(g->client);
-    return format != 0 && !format_has_rule(format, RULE_CATALOGUE_SALES);
 }
 
 /* In a restored cluster, the ID can belong to another kind of sale. */
@@ -92,7 +84,7 @@ static void check_next_cb(struct exchange *x, const Holdfast__Response *r)
         return;
     }
     const char *sale = json_object_iter_key(json_object_iter(x->document));
-    if (exists ? !r->sales->items[0]->catalogue : catalogue_is_unsupported(g)) {
+    if (exists && !r->sales->items[0]->catalogue) {
         const json_t *refusal = json_object_get(x->document, sale);
         problem_send(x, PROBLEM_INVALID_REQUEST, json_string_value(json_array_get(refusal, 0)),
                      json_string_value(json_array_get(refusal, 1)));

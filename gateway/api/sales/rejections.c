@@ -3,7 +3,7 @@
  *
  * Happy path: rejections_refresh → one call to any node for each page → the complete list replaces the copy.
  *
- * Failure modes: no node answers, or the cluster's data format has no such list → the previous copy stays in use. */
+ * Failure modes: no node answers → the previous copy stays in use. */
 #include "gateway/api/sales/rejections.h"
 
 #include <stdlib.h>

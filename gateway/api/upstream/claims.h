@@ -2,7 +2,7 @@
  *
  * The state machine lets a user take part in such a sale only when the command says that the token was
  * checked for the claims that the sale asks for now. So a gateway that does not know a change of the sale
- * yet, or runs an older release, lets nobody in; and a request that was accepted gets its first answer
+ * yet lets nobody in; and a request that was accepted gets its first answer
  * again, whatever has become of the token. API keys are not asked: back ends answer for their users. */
 #ifndef GATEWAY_CLAIMS_H
 #define GATEWAY_CLAIMS_H

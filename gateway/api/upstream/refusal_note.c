@@ -13,7 +13,6 @@
 #define INTERVAL_MS 1000
 #define AGAIN_MS    600000 /* until the same refusal is noted again */
 #define DEADLINE_MS 5000
-#define FORMAT      4 /* the first that has an audit log: proto/format.h */
 
 struct note {
     struct client_submit submit;
@@ -93,8 +92,7 @@ void refusal_note(const struct exchange *x, const struct str *segments)
 {
     char memory[KEY_SIZE_MAX];
     struct out text;
-    if (x->refusal != PROBLEM_FORBIDDEN || x->caller.role == ROLE_USER ||
-        client_format(x->gateway->client) < FORMAT) {
+    if (x->refusal != PROBLEM_FORBIDDEN || x->caller.role == ROLE_USER) {
         return;
     }
     out_init(&text, memory, sizeof memory);

@@ -15,12 +15,10 @@
 #include "base/failpoint.h"
 #include "gateway/api/monitor/trace.h"
 #include "gateway/api/response.h"
-#include "gateway/api/sales/catalogue_check.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/author.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
-#include "proto/format_rules.h"
 #include "proto/record/new_id.h"
 
 #define AGAIN_MS    20  /* between two attempts of a command idempotent by nature */
@@ -35,25 +33,11 @@ static bool names_version(const struct command *c)
            c->if_version != 0;
 }
 
-static const char *unsupported_detail(const uint8_t *command, size_t size, enum problem *p)
-{
-    struct command c;
-    *p = PROBLEM_UNSUPPORTED;
-    if (size > 0 && command_decode(&c, command, size) == 0 && !command_has_plain_ids(&c)) {
-        *p = PROBLEM_INVALID_REQUEST;
-        return "In this data format, an ID must have 1 to 64 characters from A-Z a-z 0-9 . _ : @ | "
-               "+ ~ -. Other IDs require data format 2: see `holdfastctl cluster format`.";
-    }
-    return "The request was not executed. The nodes run an older release, or the request requires "
-           "a newer data format. Use `holdfastctl cluster format` to check and raise the format.";
-}
-
 /* A node of an earlier release cannot tell a field that came later from damage. */
-static bool needs_newer_format(const struct gateway *g, const uint8_t *command, size_t size)
+static bool needs_newer_format(const uint8_t *command, size_t size)
 {
     struct command c;
-    return size > 0 && command_decode(&c, command, size) == 0 &&
-           command_format(&c) > format_max(client_format(g->client), FORMAT_INITIAL);
+    return size > 0 && command_decode(&c, command, size) == 0 && command_format(&c) > FORMAT_SERVED;
 }
 
 void upstream_answer_done(struct exchange *x, const struct command *c, const struct reply *r)
@@ -90,7 +74,13 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
              0},
         [CLIENT_MALFORMED] = {PROBLEM_INTERNAL,
                               "The cluster rejected the gateway's request as malformed.", 0},
-        [CLIENT_UNSUPPORTED] = {PROBLEM_UNSUPPORTED, NULL, 0},
+        [CLIENT_UNSUPPORTED] =
+            {PROBLEM_UNSUPPORTED,
+             "The request was not executed. The nodes run an older release, or the request "
+             "requires a newer data format. Use `holdfastctl cluster format` to check and raise "
+             "the "
+             "format.",
+             0},
         [CLIENT_FORBIDDEN] =
             {PROBLEM_FORBIDDEN,
              "The request was not executed. This gateway's credential does not permit "
@@ -107,9 +97,8 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
                                       "The request was not executed. An administrator must restore "
                                       "the cluster's data. Try again later with the same key.",
                                       5000};
-    } else if (outcome == CLIENT_UNSUPPORTED ||
-               (outcome == CLIENT_MALFORMED && needs_newer_format(g, command, command_size))) {
-        r.detail = unsupported_detail(command, command_size, &r.problem);
+    } else if (outcome == CLIENT_MALFORMED && needs_newer_format(command, command_size)) {
+        r = refusals[CLIENT_UNSUPPORTED];
     } else if (retry_after_ms > 0 &&
                (outcome == CLIENT_QUEUE_FULL || outcome == CLIENT_LOW_SPACE)) {
         r.retry_after_ms = retry_after_ms;
@@ -184,21 +173,10 @@ void upstream_put_fields(struct exchange *x, const struct command *c, const stru
     add_witness(x, c, r);
 }
 
-/* In a cluster without catalogues, raising the format would not make such a change of an order valid. */
-static bool refuse_cart(struct exchange *x, const struct command *c)
-{
-    enum client_outcome outcome = x->command.outcome;
-    return (outcome == CLIENT_UNSUPPORTED || outcome == CLIENT_MALFORMED) &&
-           !format_has_rule(client_format(x->gateway->client), RULE_CATALOGUE_SALES) &&
-           catalogue_check_refuse(x, c);
-}
-
 bool upstream_succeeded(struct exchange *x, const struct command *c, const struct reply *r)
 {
     if (r == NULL) {
-        if (!refuse_cart(x, c)) {
-            upstream_answer_outcome(x, x->command.outcome, x->command.submit.retry_after_ms);
-        }
+        upstream_answer_outcome(x, x->command.outcome, x->command.submit.retry_after_ms);
         return false;
     }
     upstream_put_fields(x, c, r);

@@ -126,8 +126,8 @@ static void answer_status(struct exchange *x, const Holdfast__Response *r)
         return;
     case HOLDFAST__STATUS__STATUS_MALFORMED:
         problem_send(x, PROBLEM_INVALID_REQUEST, "query:cursor",
-                     "Send the cursor of the previous page unchanged, with the same filters. "
-                     "Cursors of an earlier release are not valid: start again without a cursor.");
+                     "Send the cursor of the previous page unchanged, with the same filters, or "
+                     "start again without a cursor.");
         return;
     case HOLDFAST__STATUS__STATUS_NOT_LEADER:
     case HOLDFAST__STATUS__STATUS_BUSY:

@@ -7,7 +7,6 @@ const perSecond = name => o => o[name].map(n => n * 1000 / o.step_ms)
 const milliseconds = name => o => o[name].map(us => us ? us / 1000 : null) /* 0: there was no order */
 
 const PLACED = { title: "Orders placed, per s", lines: [["all gateways", "area edge own", perSecond("cluster_placed")]] }
-const PLACED_HERE = { title: "Orders placed here, per s", lines: [["this gateway", "area edge own", perSecond("placed")]] } /* with older nodes */
 const ANSWERS = [
     { title: "Refused here, per s", lines: [["turned away", "area stop", perSecond("turned_away")], ["by the rules", "area soft", perSecond("refused")]] },
     { title: "Response time here, ms", logarithmic: true, lines: [["p99", "line ink", milliseconds("p99_us")], ["p50", "line own", milliseconds("p50_us")]] },
@@ -104,9 +103,9 @@ function draw() {
     if (!orders) return
     /* Empty charts would suggest that nobody is refused, while the buyers use other gateways. */
     const idle = !["placed", "refused", "turned_away", "p99_us"].some(name => orders[name].some(n => n))
-    const charts = [orders.cluster_placed ? PLACED : PLACED_HERE, ...idle ? [] : ANSWERS]
+    const charts = [PLACED, ...idle ? [] : ANSWERS]
     show($(".plots"), [...charts.map(chart), axis()])
-    put($(".scope"), idle ? `This gateway received no orders in these ten minutes. ${orders.cluster_placed ? "Refusals" : "Orders, refusals"} and response times at other gateways are not shown: see their metrics.`
+    put($(".scope"), idle ? "This gateway received no orders in these ten minutes. Refusals and response times at other gateways are not shown: see their metrics."
         : "“Here” means this gateway alone.")
     const figures = [...document.querySelectorAll(".chart li")].map(line => [...line.children].map(e => e.textContent).join(" ")).join(", ")
     show($(".moment"), at === null ? [] : [`At ${clock(timeOf(at))}`, make("span", { className: "heard", textContent: `: ${figures}` })])

@@ -4,7 +4,7 @@
  * then covers both cases, as it does until the list has been read from PostgreSQL. */
 import { ask } from "./api.js"
 
-export const isCheckout = sink => sink.checkout_service === true
+export const isCheckout = sink => sink.checkout_service
 /* Behind a proxy, the service's webhook still has its name. */
 export const hasCheckoutName = sink => sink.name === "checkout"
 

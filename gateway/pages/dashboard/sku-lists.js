@@ -3,7 +3,7 @@ import { ask, may } from "./api.js"
 import { heldLines } from "./exchange.js"
 import { showOrder } from "./orders.js"
 import { make, moment, row } from "./parts.js"
-import { formatUnits, knowsShelf, table } from "./stock-parts.js"
+import { formatUnits, table } from "./stock-parts.js"
 
 const LOOKUP_SKUS_MAX = 100
 const STATUSES = { pending_payment: "unpaid", refund_due: "refund due" }
@@ -41,12 +41,12 @@ function unitsIn(line, id) {
 
 export async function renderOrders(orders, sku) {
     await readParts(orders.flatMap(heldLines).map(line => line.sku).filter(id => id !== sku.id))
-    const columns = ["Order", "Status", "Ordered", "Units", ...knowsShelf(sku) ? ["Shipped"] : []]
+    const columns = ["Order", "Status", "Ordered", "Units", "Shipped"]
     const rows = orders.map(order => {
         const total = field => heldLines(order).reduce((sum, line) => sum + (line[field] ?? 0) * unitsIn(line, sku.id), 0)
         const status = (STATUSES[order.status] ?? order.status) + (order.rehearsal ? ", rehearsal" : "")
         const cells = [linkToOrder(order.order_id), status, moment(Date.parse(order.created_at)), formatUnits(total("quantity"))]
-        return row(knowsShelf(sku) ? [...cells, formatUnits(total("shipped"))] : cells)
+        return row([...cells, formatUnits(total("shipped"))])
     })
     return [table(columns.map(name => ({ name })), rows)]
 }

@@ -6,7 +6,7 @@ import { ask, may } from "./api.js"
 import { describeFailure, Pager } from "./pager.js"
 import { $, make, moment, put, show } from "./parts.js"
 import { renderChanges, renderOrders } from "./sku-lists.js"
-import { badgesOf, figuresOf, formatUnits, knowsShelf, linkToSku, titleOf } from "./stock-parts.js"
+import { badgesOf, FIGURES, formatUnits, linkToSku, titleOf } from "./stock-parts.js"
 
 const RELOAD_MS = 10000
 
@@ -22,7 +22,7 @@ const changes = new Pager($(".sku-changes"), { size: 10, requestsMax: 10, render
 let current = null
 
 function renderFacts(sku) {
-    const facts = [...figuresOf(sku).map(figure => [figure.name, figure.of(sku)]), ["Sold", sku.sold], ["Shipped", sku.shipped],
+    const facts = [...FIGURES.map(figure => [figure.name, figure.of(sku)]), ["Sold", sku.sold], ["Shipped", sku.shipped],
         ["Received", sku.received], ["Low at", sku.low_units]]
     return make("dl", {}, ...facts.filter(([, units]) => units !== undefined).map(([name, units]) =>
         make("div", {}, make("dt", { textContent: name }), make("dd", { textContent: formatUnits(units) }))))
@@ -34,8 +34,7 @@ function renderNotes(sku) {
         const parts = sku.parts.flatMap((part, i) => [i > 0 ? ", " : "", `${part.quantity} × `, linkToSku(part.sku)])
         notes.push(["A kit of ", ...parts, ". Its figures are what the scarcest part allows."])
     }
-    if (!knowsShelf(sku)) notes.push(["This cluster's data format does not record shipments."])
-    if (sku.moved_at) notes.push([`Last moved: ${moment(Date.parse(sku.moved_at))}`])
+    notes.push([`Last moved: ${moment(Date.parse(sku.moved_at))}`])
     return notes.map(note => make("p", { className: "soft" }, ...note))
 }
 
@@ -43,15 +42,13 @@ function showFigures(sku) {
     show($(".sku h2"), [make("span", { dir: "auto", textContent: sku.id }), ...badgesOf(sku)])
     show($(".sku-figures"), [make("p", { dir: "auto", textContent: titleOf(sku) }), renderFacts(sku), ...renderNotes(sku)])
     $(".sku-orders").hidden = !may("GET /v1/orders")
-    $(".sku-orders label").hidden = !knowsShelf(sku)
     $(".sku-changes").hidden = false
 }
 
 async function openLists() {
     const id = encodeURIComponent(current.id)
-    const hasShelf = knowsShelf(current.sku)
-    if (may("GET /v1/orders")) orders.open(`/v1/orders?sku=${id}${hasShelf && onlyUnshipped.checked ? "&unshipped=true" : ""}`)
-    await changes.open(`/v1/skus/${id}/changes?shipments=${hasShelf}`)
+    if (may("GET /v1/orders")) orders.open(`/v1/orders?sku=${id}${onlyUnshipped.checked ? "&unshipped=true" : ""}`)
+    await changes.open(`/v1/skus/${id}/changes?shipments=true`)
     /* A warehouse key cannot ask whether the cluster has PostgreSQL, but the refusal of the history says so. */
     $(".sku-orders .partial").hidden = !(changes.failure?.code === "UNSUPPORTED" && changes.failure.message.includes("PostgreSQL"))
 }

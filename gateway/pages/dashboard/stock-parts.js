@@ -24,21 +24,16 @@ export const linkToSku = id => make("a", { href: addressWith({ sku: id }), dir: 
 
 export const titleOf = sku => sku.title === sku.id ? "" : sku.title
 
-/* An older data format does not know what was shipped. */
-export const knowsShelf = sku => sku.on_hand !== undefined
-
 /* A narrow list leaves out the minor figures. Those of a kit can come from different parts, so their difference means nothing. */
-const FIGURES = [
-    { name: "On hand", needsShelf: true, of: sku => sku.on_hand },
+export const FIGURES = [
+    { name: "On hand", of: sku => sku.on_hand },
     { name: "Available", of: sku => sku.available },
     { name: "Reserved", isMinor: true, of: sku => sku.reserved },
-    { name: "To ship", needsShelf: true, isMinor: true, of: sku => sku.parts ? undefined : sku.sold - sku.shipped },
+    { name: "To ship", isMinor: true, of: sku => sku.parts ? undefined : sku.sold - sku.shipped },
     { name: "Missing", of: sku => sku.missing ?? 0 },
-    { name: "Withheld", needsShelf: true, isMinor: true, of: sku => sku.withheld ?? 0 },
-    { name: "Floor", needsShelf: true, isMinor: true, of: sku => sku.parts ? undefined : sku.floor ?? 0 },
+    { name: "Withheld", isMinor: true, of: sku => sku.withheld ?? 0 },
+    { name: "Floor", isMinor: true, of: sku => sku.parts ? undefined : sku.floor ?? 0 },
 ]
-
-export const figuresOf = sku => FIGURES.filter(figure => !figure.needsShelf || knowsShelf(sku))
 
 export const formatUnits = units => units === undefined ? "–" : number(units).replace("-", "−")
 

@@ -3,12 +3,10 @@ import { may } from "./api.js"
 import { Pager } from "./pager.js"
 import { $, make } from "./parts.js"
 import { openSku, refreshSku } from "./sku.js"
-import { addressWith, badgesOf, figuresOf, formatUnits, knowsShelf, linkToSku, readAddress, table, titleOf } from "./stock-parts.js"
+import { addressWith, badgesOf, FIGURES, formatUnits, linkToSku, readAddress, table, titleOf } from "./stock-parts.js"
 
 const TYPING_PAUSE_MS = 200
 const RELOAD_MS = 10000
-const OLDER_FORMAT = "This cluster's data format does not record shipments. Units on hand, units to ship, withheld units and "
-    + "floors appear after you raise it with holdfastctl cluster format raise."
 
 const form = $(".stock form")
 const skus = new Pager($(".stock"), { size: 20, requestsMax: 40, render: renderSkus, empty: "No SKUs found. The search is case-sensitive." })
@@ -21,7 +19,7 @@ function renderRow(sku) {
     const title = make("span", { className: "soft", dir: "auto", textContent: titleOf(sku) })
     const kit = sku.parts ? [make("span", { className: "badge", textContent: "kit" })] : []
     const name = make("th", { scope: "row" }, make("div", {}, linkToSku(sku.id), title, ...kit, ...badgesOf(sku)))
-    const cells = figuresOf(sku).map(figure => {
+    const cells = FIGURES.map(figure => {
         const cell = make("td", { textContent: formatUnits(figure.of(sku)) })
         cell.classList.toggle("minor", Boolean(figure.isMinor))
         cell.classList.toggle("soft", !figure.of(sku))
@@ -33,9 +31,8 @@ function renderRow(sku) {
 }
 
 function renderSkus(items) {
-    const columns = figuresOf(items[0]).map(({ name, isMinor }) => ({ name, className: isMinor ? "minor" : "" }))
-    const notes = knowsShelf(items[0]) ? [] : [make("p", { className: "soft", textContent: OLDER_FORMAT })]
-    return [...notes, table([{ name: "SKU" }, ...columns], items.map(renderRow))]
+    const columns = FIGURES.map(({ name, isMinor }) => ({ name, className: isMinor ? "minor" : "" }))
+    return [table([{ name: "SKU" }, ...columns], items.map(renderRow))]
 }
 
 function choose(id) {

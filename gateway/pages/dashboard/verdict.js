@@ -40,9 +40,9 @@ export function needsOf(c) {
 
 /* While all is well. */
 function rateOf(c) {
-    const { cluster_placed, placed, p99_us, step_ms } = c.orders, rate = ((cluster_placed ?? placed).at(-1) ?? 0) * 1000 / step_ms
+    const { cluster_placed, p99_us, step_ms } = c.orders, rate = (cluster_placed.at(-1) ?? 0) * 1000 / step_ms
     const speed = p99_us.at(-1) ? ` This gateway answered 99% of its orders within ${number(Math.ceil(p99_us.at(-1) / 1000))} ms.` : ""
-    return rate ? `${rate < 1 ? "Less than one order" : number(rate) + " orders"} per second${cluster_placed ? "" : " at this gateway"}.${speed}`
+    return rate ? `${rate < 1 ? "Less than one order" : number(rate) + " orders"} per second.${speed}`
         : c.nodes.length > 1 ? `All ${c.nodes.length} nodes are ready.` : ""
 }
 

@@ -82,9 +82,8 @@ if (sale.dataset.signIn) {
     sale.signIn = signIn
     sale.addEventListener("holdfast-token-needed", onTokenNeeded)
 }
-/* A cache may have given the page of another language. The first one is for browsers that ask for none of them; the page
- * of an earlier release lists none. */
-const page = document.documentElement, languages = (page.dataset.languages ?? page.lang).split(" "), primary = tag => tag.split("-")[0]
+/* A cache may have given the page of another language. The first one is for browsers that ask for none of them. */
+const page = document.documentElement, languages = page.dataset.languages.split(" "), primary = tag => tag.split("-")[0]
 const fitting = tag => [tag, primary(tag)].find(l => languages.includes(l)) ?? languages.find(l => primary(l) === primary(tag))
 page.lang = [query.get("lang") ?? "", ...navigator.languages].map(fitting).find(Boolean) ?? languages[0]
 addEventListener("hashchange", takeToken)

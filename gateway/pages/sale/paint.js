@@ -204,7 +204,7 @@ function noteOf({ run, words }, state) {
     if (!run.note) return ""
     if (run.wantedIn === "paid") return state === "paid" && (words.exchange.notes[run.note] ?? words.exchange.notes.other)
     const canRetry = CHOOSING.includes(state) || state === "sold_out" && run.wantedIn === state
-    return canRetry && !run.lost && run.note !== "SKU_HAS_PARTS" && (words.notes[run.note] ?? words.notes.other)
+    return canRetry && !run.lost && (words.notes[run.note] ?? words.notes.other)
 }
 
 /* The shop's note on the price, such as "plus delivery", is repeated at the button because the heading may be out of sight.
@@ -234,7 +234,7 @@ function holdHeight(panel) {
 function speak(element, view, state, fresh, now) {
     const { $, words, run } = element, place = state === "line" ? run.data.entry.people_ahead : undefined
     const moved = place !== element.place && (place < 4 || now - element.spokeAt > NEWS_MS)
-    const said = view.head + (state === "paid" ? run.data.order.order_id + $(".lead").textContent : "") + view.noLine + run.data?.entry?.can_be_passed
+    const said = view.head + (state === "paid" ? run.data.order.order_id + $(".lead").textContent : "") + run.data?.entry?.can_be_passed
     if (!fresh && element.said === said && !moved) return
     Object.assign(element, { said, place, spokeAt: now })
     const figure = $("[role=timer]")?.ariaLabel ?? $(".key, .number")?.innerText.replace(/\s+/g, " ")
@@ -262,8 +262,6 @@ export function paint(element) {
     /* What became of the last press is said until the state changes. */
     if (run.note && !run.over && (run.notedIn ??= state) !== state) run.note = null
     const view = viewOf(state, d, words, f)
-    /* In data format 5, a SKU with several parts cannot be waited for, which the page learns from a refusal. */
-    view.noLine = (enters || choice.gone) && !!run.noLine?.includes(choice.offer?.sku)
     if (!ask[0]) $("dialog").close()
     const waits = view.off || d.waits || toPay && d.checkout_url === undefined, main = $(".main"), mustPick = !view.off && mustChoose(element)
     $(".sale").lang = words.lang
@@ -274,8 +272,8 @@ export function paint(element) {
     const offersHome = state === "signin" && d.leads && sale?.phase === "closed" && homeOf(element)
     const texts = {
         h1: titleOf(element), "slot p": sale && priceOf(element, d, state, f), h2: view.head,
-        ".lead": view.noLine ? words.notes.SKU_HAS_PARTS : noteOf(element, state) || view.lead,
-        ".main": view.noLine ? "" : homeOf(element) && ENDED.includes(state) ? words.receipt.home : homeOf(element) && state === "signin" && !d.leads ? words.visit
+        ".lead": noteOf(element, state) || view.lead,
+        ".main": homeOf(element) && ENDED.includes(state) ? words.receipt.home : homeOf(element) && state === "signin" && !d.leads ? words.visit
             : state === "paid" ? words.receipt.copy : mustPick && !run.lost ? words.pick
             : state === "sold_out" && choice.name ? f.fill(words.wait_for, choice) : view.main,
         ".out": element.signOut && words.sign_out,

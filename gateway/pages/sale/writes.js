@@ -48,7 +48,7 @@ const mayShareUnits = ({ offers }, lines) => (lines[1] || lines[0].quantity > 1)
 
 /* The outcome is known: from now on, what is read must reflect it. wanted: the intent, if the write had one. */
 function finish(element, { index, code, body }, wanted = {}) {
-    const { run, clock, words } = element, { lines, sku } = wanted.body ?? {}
+    const { run, clock, words } = element, { lines } = wanted.body ?? {}
     const explained = words.notes[code] || words.exchange?.notes[code] || code === "PAYMENT_PENDING" /* by the next state */
     if (code && !explained) console.error(body.detail) /* for who made the page */
     run.note = code
@@ -58,8 +58,6 @@ function finish(element, { index, code, body }, wanted = {}) {
         if (mayShareUnits(element, lines)) run.note = "TOO_FEW"
         else element.refused = lines[(body.line ?? 1) - 1]?.sku /* also where the shop hides what is left */
     }
-    if (code === "SOLD_OUT" && sku) run.note = "TOO_FEW" /* to wait for, in data format 5 */
-    if (code === "SKU_HAS_PARTS") run.noLine = [...run.noLine ?? [], sku]
     run.intent.end(index, clock.now(), body.retry_same_key)
     run.busy = false
     element.ask()

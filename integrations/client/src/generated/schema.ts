@@ -457,7 +457,7 @@ export interface paths {
          *     the order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
          *     Users and `manager` keys cannot set extras. A payment event (docs/guides/payments.md) can also carry
          *     them. `extras_version` is the order's version in which the amounts of the extras last changed. A payment with an older
-         *     `order_version` (docs/guides/totals.md) normally does not replace them.
+         *     `order_version` (docs/guides/totals.md) does not replace them.
          *
          *     The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
          *     checkout (docs/guides/sale-page.md) and the order can be paid, it also has a `checkout_url` with the current total. A
@@ -1220,8 +1220,8 @@ export interface paths {
          *     - In such a cluster, another count under the same key can be mistaken for a retry.
          *
          *     After a restore, a count treats the units of lost orders as sold (docs/guides/warehouse.md), and
-         *     its response has their number in `held_back`. In an older data format (docs/reference/upgraded-clusters.md), that number
-         *     comes from PostgreSQL, and a count can get 503 `ARCHIVE_AWAY` while PostgreSQL is unavailable.
+         *     its response has their number in `held_back`. A cluster with data of release 0.6.0 or earlier first reads these units
+         *     from PostgreSQL, once. Until then, a count that depends on them gets 503 `ARCHIVE_AWAY`.
          */
         post: operations["countStock"];
         delete?: never;
@@ -1941,29 +1941,29 @@ export interface components {
             }[];
             /**
              * Format: int64
-             * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none, and in older data formats
+             * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none
              */
             withheld?: number;
             /**
              * Format: int64
-             * @description the sold units that have left the shelf; absent in older data formats
+             * @description the sold units that have left the shelf
              */
-            shipped?: number;
+            shipped: number;
             /**
              * Format: int64
-             * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count; absent in older data formats
+             * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count
              */
-            on_hand?: number;
+            on_hand: number;
             /**
              * Format: int64
-             * @description changes whenever the shelf moves, but not when buyers order or pay; absent in older data formats
+             * @description changes whenever the shelf moves, but not when buyers order or pay
              */
-            stock_version?: number;
+            stock_version: number;
             /**
              * Format: date-time
-             * @description when `stock_version` last changed; absent in older data formats
+             * @description when `stock_version` last changed
              */
-            moved_at?: string;
+            moved_at: string;
             /**
              * Format: int64
              * @description carts cannot take `available` below this number; absent if it is 0
@@ -2033,27 +2033,27 @@ export interface components {
                 }[];
                 /**
                  * Format: int64
-                 * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none, and in older data formats
+                 * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none
                  */
                 withheld?: number;
                 /**
                  * Format: int64
-                 * @description the sold units that have left the shelf; absent in older data formats
+                 * @description the sold units that have left the shelf
                  */
                 shipped?: number;
                 /**
                  * Format: int64
-                 * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count; absent in older data formats
+                 * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count
                  */
                 on_hand?: number;
                 /**
                  * Format: int64
-                 * @description changes whenever the shelf moves, but not when buyers order or pay; absent in older data formats
+                 * @description changes whenever the shelf moves, but not when buyers order or pay
                  */
                 stock_version?: number;
                 /**
                  * Format: date-time
-                 * @description when `stock_version` last changed; absent in older data formats
+                 * @description when `stock_version` last changed
                  */
                 moved_at?: string;
                 /**
@@ -2127,27 +2127,27 @@ export interface components {
             readonly oversell_allowance?: number;
             /**
              * Format: int64
-             * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none, and in older data formats
+             * @description the units that a restore has taken off sale for lost orders, which are not part of `received`; absent if there are none
              */
             readonly withheld?: number;
             /**
              * Format: int64
-             * @description the sold units that have left the shelf; absent in older data formats
+             * @description the sold units that have left the shelf
              */
             readonly shipped?: number;
             /**
              * Format: int64
-             * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count; absent in older data formats
+             * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count
              */
             readonly on_hand?: number;
             /**
              * Format: int64
-             * @description changes whenever the shelf moves, but not when buyers order or pay; absent in older data formats
+             * @description changes whenever the shelf moves, but not when buyers order or pay
              */
             readonly stock_version?: number;
             /**
              * Format: date-time
-             * @description when `stock_version` last changed; absent in older data formats
+             * @description when `stock_version` last changed
              */
             readonly moved_at?: string;
         };
@@ -4439,9 +4439,9 @@ export interface components {
             currency: components["schemas"]["Currency"];
             /**
              * Format: int64
-             * @description the order's units that the shelf cannot cover after the orders that were paid earlier; absent in older data formats
+             * @description the order's units that the shelf cannot cover after the orders that were paid earlier
              */
-            missing?: number;
+            missing: number;
         };
         PaymentOutcome: {
             /**
@@ -4474,7 +4474,7 @@ export interface components {
             pay_by?: string;
             /**
              * Format: int64
-             * @description for `paid`: the order's units that the shelf cannot cover after the orders that were paid earlier; absent in older data formats
+             * @description for `paid`: the order's units that the shelf cannot cover after the orders that were paid earlier
              */
             missing?: number;
             /**
@@ -5164,8 +5164,8 @@ export interface components {
                 p50_us: number[];
                 /** @description the 99th percentile of the response time, in microseconds */
                 p99_us: number[];
-                /** @description orders placed in the whole cluster; it can be absent during an upgrade */
-                cluster_placed?: number[];
+                /** @description orders placed in the whole cluster */
+                cluster_placed: number[];
                 /** @description orders that got 429 or 503 */
                 turned_away: number[];
                 /** @description the leader at the end of each step; 0 if this gateway knew none */
@@ -5263,8 +5263,8 @@ export interface components {
              * @description events whose automatic retries have ended; an administrator must retry or skip them
              */
             events_dead: number;
-            /** @description whether the webhook has the name and the path of the checkout service; false does not rule out the service behind a proxy. It can be absent during an upgrade */
-            checkout_service?: boolean;
+            /** @description whether the webhook has the name and the path of the checkout service; false does not rule out the service behind a proxy */
+            checkout_service: boolean;
         };
         Version: {
             /** @description the name of the program */
