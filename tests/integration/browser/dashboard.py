@@ -50,7 +50,8 @@ HEALTHY = {"status": "healthy", "takes_orders": True, "problems": [], "nodes": [
            "postgres": {"state": "connected", "servers": [{"name": "main", "connected": True, "shards": 64}],
                         "events_pending": 12, "lag_ms": 400},
            "orders": {"step_ms": 5000, "leader_id": [2] * 60 + [3] * 60, "placed": [60] * STEPS, "refused": [9] * STEPS,
-                      "turned_away": [0] * 60 + [30] + [0] * 59, "p50_us": [3000] * STEPS, "p99_us": [9000] * STEPS}}
+                      "turned_away": [0] * 60 + [30] + [0] * 59, "p50_us": [3000] * STEPS, "p99_us": [9000] * STEPS,
+                      "cluster_placed": [60] * STEPS}}
 NODE_DOWN = {"status": "degraded: a node is down or not ready", "problems": [silence(2)], "nodes": [node(1), silent(2), LEADER]}
 NO_DATABASE = {"status": "degraded: orders are taken, and something needs attention",
                "problems": [f"nothing is written to PostgreSQL: events wait in memory: {ERROR}", "PostgreSQL is 45 s behind"],
@@ -341,16 +342,13 @@ def test_who_led(driver):
 
 
 def test_gateway_without_buyers(driver):
-    """It shows the orders of the cluster, and no empty charts of its own. Older nodes do not report their orders."""
+    """It shows the orders of the cluster, and no empty charts of its own."""
     idle = {**HEALTHY["orders"], **{name: [0] * STEPS for name in ("placed", "refused", "turned_away", "p50_us", "p99_us")}}
-    with dashboard(driver, sale("now", "open", 1), cluster={"orders": {**idle, "cluster_placed": [2500] * STEPS}}) as gateway:
+    with dashboard(driver, sale("now", "open", 1), cluster={"orders": {**idle, "cluster_placed": [2500] * STEPS}}):
         eventually(driver, lambda: text_of(driver, ".calm") == "500 orders per second.", "the cluster's rate is missing")
         assert text_of(driver, ".chart li").split() == ["all", "gateways", "500"], text_of(driver, ".chart li")
         assert len(driver.find_elements(By.CLASS_NAME, "chart")) == 1
         assert "This gateway received no orders" in text_of(driver, ".scope")
-        gateway.cluster = {"orders": idle}
-        eventually(driver, lambda: "Orders, refusals and" in text_of(driver, ".scope"), "the page does not say what it lacks")
-        assert "this gateway" in text_of(driver, ".chart li")
 
 
 def test_every_change_of_leader(driver):

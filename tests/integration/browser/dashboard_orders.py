@@ -11,7 +11,6 @@ from selenium.webdriver.support.ui import Select
 
 import harness
 import axe
-import first_format
 from buyers import browser, check_log
 from cluster import Cluster
 from dashboard import eventually, press_with_keys, resize, text_of
@@ -87,18 +86,20 @@ def wait_for_result(driver, text):
     eventually(driver, lambda: text in text_of(driver, ".find p"), f"nobody says “{text}”")
 
 
-def check_older_format(driver, c):
-    """Format 5 cannot take units back without their money."""
+def check_refused_refund(driver, c):
+    """Somebody else refunds the order while the dashboard asks its question."""
     order = c.ctl_json("order", "place", "show", "--user", "gus", "--line", "child=2")["id"]
     c.ctl("order", "pay", order)
     look_up(driver, order, "paid")
     choose(driver, "Refund…", "1", "0")
+    eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €0.00", "nothing is asked")
+    c.ctl("order", "refund", order, "--restock")
     confirm(driver, "Refund €0.00")
     eventually(driver, lambda: text_of(driver, ".ask h2") == f"Refund {order}: nothing was changed", "the refusal is not shown")
-    assert "newer data format" in confirm(driver, "OK")
+    assert "already been refunded" in confirm(driver, "OK")
     found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "seat")
-    assert (found["status"], found["refunded_amount"], sku["sold"], sku["available"]) == ("paid", 0, 2, 98)
-    check_log(driver, "status of 501")
+    assert (found["status"], found["refunded_amount"], sku["sold"], sku["available"]) == ("refunded", 2400, 0, 100)
+    check_log(driver, "status of 409")
 
 
 def check_refunds(driver, c):
@@ -193,7 +194,6 @@ def check_payment_under_way(driver, c):
 
 def check_long_cart(driver, c):
     """It has no prices, so a refund only takes units back."""
-    c.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
     c.stage.expect(201, "PUT", "/v1/sales/shop", {"catalogue": True, "currency": "EUR"}, who="admin", listener="admin",
                    headers={"If-None-Match": "*"})
     lines = [{"sku": f"part-{number}", "quantity": 2} for number in range(100)]
@@ -235,7 +235,7 @@ def check_priced_cart(driver, c):
 
 
 def main(build):
-    with Cluster(build, nodes=1, holdfastd=first_format.program(build, 5)) as c, browser() as driver:
+    with Cluster(build, nodes=1) as c, browser() as driver:
         c.stage.wait_ready()
         c.ctl("cluster", "database", "none", "--yes")
         c.stage.put_sku("seat", 100)
@@ -251,8 +251,7 @@ def main(build):
         eventually(driver, lambda: "Child: 100 left" in text_of(driver, ".sales"), "an offer with parts is not listed")
         assert text_of(driver, ".sale .parts") == "7 left"
         check_log(driver, "DOM] Password forms")
-        check_older_format(driver, c)
-        c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
+        check_refused_refund(driver, c)
         check_exchanges(driver, c)
         check_payment_under_way(driver, c)
         check_paid_orders(driver, c)

@@ -12,7 +12,6 @@ from selenium.webdriver.support.ui import Select
 
 import harness
 import axe
-import first_format
 from buyers import browser, check_log
 from clients.shop_api import lines
 from cluster import Cluster
@@ -89,27 +88,22 @@ def click(driver, text):
     driver.find_element(By.XPATH, f"//*[self::a or self::button][.='{text}']").click()
 
 
-def check_older_format_without_postgres(driver, cluster):
-    cluster.ctl("cluster", "format", "raise", "--to", 8, "--yes")
+def check_without_postgres(driver, cluster):
     cluster.ctl("cluster", "database", "none", "--yes")
     create_shop(cluster)
     order = buy(cluster, mug=2)
     sign_in(driver, cluster, "warehouse")
-    wait_for_cells(driver, ".stock", slice(None), ["mug 18 0 0"])
-    assert text_of(driver, ".stock thead") == "SKU Available Reserved Missing"
-    assert "does not record shipments" in text_of(driver, ".stock")
+    wait_for_cells(driver, ".stock", slice(None), ["mug 20 18 0 2 0 0 0"])
     click(driver, "mug")
     wait_for_cells(driver, ".sku-orders", slice(1), [order])
     wait_for_text(driver, ".sku-changes", "this cluster has no database")
     wait_for_text(driver, ".sku-orders", "only the orders in the nodes' memory")
-    assert "to ship" not in text_of(driver, ".sku").lower()
     check_log(driver, "DOM] Password forms", "status of 501")
     driver.get("about:blank")
 
 
 def fill_shelf(cluster):
     """Returns the orders that hold mugs, newest first."""
-    cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
     create_shop(cluster)
     cluster.ctl("sku", "put", "mug", "--floor", "-5")
     cluster.ctl("sku", "put", "pair", "--part", "mug=2")
@@ -212,8 +206,8 @@ def check_partly_shipped_order(driver, cluster):
 def main():
     with browser() as driver:
         resize(driver, 1440, "light")
-        with Cluster(harness.build(), nodes=1, holdfastd=first_format.program(harness.build(), 7)) as cluster:
-            check_older_format_without_postgres(driver, cluster)
+        with Cluster(harness.build(), nodes=1) as cluster:
+            check_without_postgres(driver, cluster)
         with cluster_with_postgres(harness.build()) as (cluster, _, _):
             unpaid, partly, shipped = fill_shelf(cluster)
             sign_in(driver, cluster, "warehouse")

@@ -6,23 +6,20 @@ test('gateway_browser', needs,
 # Buyers at the sale page. One test: /usr/bin/python3 tests/integration/browser/sale_page.py build test_answer_is_lost
 foreach name : ['page', 'looks', 'brand', 'phone', 'return', 'orders', 'cache', 'requests']
   test('sale-' + name, needs, args: [in_browser, files('sale_' + name + '.py'), meson.project_build_root()],
-    suite: 'browser', timeout: 600, depends: [format_5, holdfast_gateway, holdfastd, holdfastctl])
+    suite: 'browser', timeout: 600, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 main_cases = ['what_matters_first', 'no_leader', 'orders']
 test('dashboard', needs, args: [in_browser, files('dashboard.py'), main_cases], suite: 'main', priority: 1, timeout: 300)
 test('dashboard-cases', needs, args: [in_browser, files('dashboard.py'), '--except', main_cases],
   suite: 'release', priority: 1, timeout: 300)
 test('dashboard-orders', needs, args: [in_browser, files('dashboard_orders.py'), meson.project_build_root()],
-  suite: 'browser', timeout: 300, depends: [holdfast_gateway, format_5, holdfastctl])
+  suite: 'browser', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfastctl])
 test('dashboard-checkout', needs, args: [in_browser, files('dashboard_checkout.py'), meson.project_build_root()],
   suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
 test('dashboard-stock', needs, args: [in_browser, files('dashboard_stock.py'), meson.project_build_root()],
-  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, format_7, holdfastctl])
+  suite: 'browser', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 test('dashboard-sizes', needs, args: [in_browser, files('dashboard_sizes.py')], suite: 'browser',
   timeout: 300)
 test('manual-site', needs, args: [in_browser, files('manual_site.py')], suite: 'browser', timeout: 300)
 test('shop', needs, args: [in_browser, files('shop.py'), meson.project_build_root()],
   suite: 'main', priority: 1, timeout: 300, depends: [holdfast_gateway, holdfastd, holdfast_relay, holdfastctl])
-test('shop-6223a82', needs,
-  args: [in_browser, files('shop.py'), meson.project_build_root(), files('../../golden/format2-6223a82/shop.py')],
-  suite: 'browser', timeout: 300, depends: [holdfast_gateway, first_format, holdfast_relay, holdfastctl])

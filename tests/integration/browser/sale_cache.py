@@ -291,56 +291,46 @@ def test_moved_opening(cluster, driver, _):
     assert page.questions() == 1
 
 
-def test_page_of_release_0_4(cluster, driver, _):
+def previous_gateway():
+    return str(build_of("28541482", pathlib.Path(harness.build())) / "gateway/holdfast-gateway")
+
+
+def test_page_of_the_previous_release(cluster, driver, _):
     """The cache keeps that release's page after the upgrade. Its gateway can still edit a sale with a waiting line."""
     stage = cluster.stage
     put_sale(stage, "old", 0, allocation="line")
     enter(stage, "old", "ann")
     current = stage.gateway_path
-    restart_gateway(cluster, str(build_of("230a38fc", pathlib.Path(harness.build())) / "gateway/holdfast-gateway"))
+    scripts = "return [...document.scripts].map(script => script.src).filter(Boolean)"
+    cache_url(cluster)
+    restart_gateway(cluster, previous_gateway())
     try:
         manage(stage, "PATCH", "/v1/sales/old", SHORT_TURNS)
         page = Page(cluster, driver, "old", "ann", "line", in_crowd=False)
+        before = page.run(scripts)
     finally:
         restart_gateway(cluster, current)
     driver.refresh()
     page.wait("line")
-    assert page.run("return !e.poll"), "this is the present page"
+    assert before and page.run(scripts) == before, "this is the present page"
     cluster.ctl("sku", "adjust", "old", "+1")
     page.wait("turn")
 
 
-def test_page_of_release_0_5(cluster, driver, _):
-    """After the upgrade, that release's page also shows an order that the shop has placed."""
+def test_gateway_of_the_previous_release(cluster, driver, _):
+    """During an upgrade, the present page follows a pause at it."""
     stage = cluster.stage
-    put_sale(stage, "last", 5)
     current = stage.gateway_path
-    restart_gateway(cluster, str(build_of("ebd44226", pathlib.Path(harness.build())) / "gateway/holdfast-gateway"))
+    put_sale(stage, "mixed", 5)
+    manage(stage, "POST", "/v1/sales/mixed/pause")
+    page = Page(cluster, driver, "mixed", "ann", "paused", in_crowd=False)
+    restart_gateway(cluster, previous_gateway())
     try:
-        page = Page(cluster, driver, "last", "ann", "open", in_crowd=False)
+        page.run("return e.ask().then(() => clearTimeout(e.next))")
+        manage(stage, "POST", page.path + "/resume")
+        page.wait("open")
     finally:
         restart_gateway(cluster, current)
-    assert page.run("return e.ask().then(() => 'stream' in e)"), "this is the present page"
-    order(stage, "last", "ann")
-    page.wait("pending")
-
-
-def test_gateways_of_earlier_releases(cluster, driver, _):
-    """During an upgrade, the present page follows a pause at them."""
-    stage = cluster.stage
-    current = stage.gateway_path
-    for commit in ("23f6113c", "ebd44226", "230a38fc"):
-        program = str(build_of(commit, pathlib.Path(harness.build())) / "gateway/holdfast-gateway")
-        put_sale(stage, commit, 5)
-        manage(stage, "POST", f"/v1/sales/{commit}/pause")
-        page = Page(cluster, driver, commit, "ann", "paused", in_crowd=False)
-        restart_gateway(cluster, program)
-        try:
-            page.run("return e.ask().then(() => clearTimeout(e.next))")
-            manage(stage, "POST", page.path + "/resume")
-            page.wait("open")
-        finally:
-            restart_gateway(cluster, current)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,6 @@ import uuid
 
 import harness  # noqa: F401
 import axe
-import first_format
 from buyers import STRANGE_TITLE, Buyer, check_log, come_back, orders_of, put_sale, run
 from clients.times import at
 
@@ -290,16 +289,6 @@ def test_two_prices_on_one_pool(cluster, driver, shop):
     assert held_by(cluster, "show", "ann") == {"adult": 2, "child": 1}
 
 
-def test_kit_has_no_waiting_line(cluster, driver, shop):
-    cluster.stage.put_sku("cup", 0)
-    put_kit(cluster, "set", cup=1, A=2)
-    cluster.stage.put_sale("sets", ["set"])
-    buyer = opened(cluster, driver, "sets", "ann", "sold_out")
-    press(buyer)
-    wait_for(cluster, buyer, "This set has no waiting list")
-    assert buyer.run("return $('.act .main').hidden"), shown(buyer)
-
-
 def test_kept_units_are_not_for_sale(cluster, driver, shop):
     cluster.stage.put_sku("pair", 2)
     cluster.stage.put_sale("pairs", ["pair"], line_hold_ms=600000)
@@ -312,26 +301,8 @@ def test_kept_units_are_not_for_sale(cluster, driver, shop):
     assert buyer.text(".act .main") == "Join the waiting list", shown(buyer)
 
 
-def test_too_many_to_wait_for(cluster, driver, shop):
-    """Data format 5 refuses an entry for which it would keep units that cannot be enough."""
-    cluster.stage.put_sku("egg", 5)
-    put_kit(cluster, "eggs", egg=6)
-    cluster.stage.put_sale("eggs", ["eggs"], line_hold_ms=600000)
-    buyer = opened(cluster, driver, "eggs", "ann", "sold_out")
-    press(buyer)
-    wait_for(cluster, buyer, "There are not enough left")
-
-
-# ---- Data format 6. These tests come last, because the format cannot be lowered again. ----
-
-def raise_format(cluster):
-    if cluster.ctl_json("cluster", "format")["format"] < 6:
-        cluster.ctl("cluster", "format", "raise", "--to", 6, "--yes")
-
-
 def test_quota_in_a_waiting_line(cluster, driver, shop):
     """The second early bird waits for the quota although seats are left, and gets it when the first one cancels."""
-    raise_format(cluster)
     cluster.stage.put_sku("stall", 5)
     cluster.stage.put_sku("quota", 1)
     put_kit(cluster, "early", stall=1, quota=1)
@@ -354,7 +325,6 @@ def test_quota_in_a_waiting_line(cluster, driver, shop):
 
 def test_element_waits_for_a_kit(cluster, driver, shop):
     """On the shop's own page, which shows only the SKU B of the sale."""
-    raise_format(cluster)
     cluster.stage.put_sku("battery", 0)
     put_kit(cluster, "B", A=1, battery=2)
     cluster.stage.put_sale("element", ["A", "B"])
@@ -372,7 +342,6 @@ def test_element_waits_for_a_kit(cluster, driver, shop):
 
 def test_draw_of_kits(cluster, driver, shop):
     """Two buyers and one kit. The place that the browser computes agrees with what each buyer is told."""
-    raise_format(cluster)
     cluster.stage.put_sku("board", 1)
     put_kit(cluster, "game", board=1, A=2)
     cluster.stage.put_sale("games", ["game"], allocation="draw", draws_at=at(3600), draw_source="dice")
@@ -393,7 +362,6 @@ def test_draw_of_kits(cluster, driver, shop):
 
 
 def test_closed_order_has_no_exchange(cluster, driver, shop):
-    raise_format(cluster)
     put_sizes(cluster, "sent")
     order = buy(cluster, "sent", "ann", {"sent-S": 1})["order_id"]
     buyer = opened(cluster, driver, "sent", "ann", "paid")
@@ -404,4 +372,4 @@ def test_closed_order_has_no_exchange(cluster, driver, shop):
 
 
 if __name__ == "__main__":
-    run(globals(), holdfastd=first_format.program(harness.build(), 5))
+    run(globals())

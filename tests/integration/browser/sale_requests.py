@@ -1,4 +1,4 @@
-"""The tabs of tests/bench/waiting.py send what Chromium sends, at the same times: hosted, embedded, and in release 0.4.0.
+"""The tabs of tests/bench/waiting.py send what Chromium sends, at the same times, hosted and embedded.
 
     sale_requests.py BUILD [NAME …]        compares only the tabs with these names
 
@@ -19,10 +19,9 @@ import time
 import harness
 from buyers import browser
 from clients.large_crowd import gather_crowd
-from clients.sale_tab import EarlierTab
+from clients.sale_tab import Tab
 from clients.waiting_shop import DRAW, DROP, FAR_BACK, LINE, WaitingShop
 from cluster import Cluster
-from earlier_build import build_of
 from gateway_harness import Answer
 from clusters.nginx_cache import LOGGED_HEADERS, cache_before
 
@@ -31,9 +30,8 @@ RANDOM = 0.25
 # {role: (its sale, its state in the end)}
 ROLES = {"loser": (DRAW, "not_drawn"), "first": (LINE, "turn"), "front": (LINE, "line"), "back": (LINE, "line"),
          "winner": (DROP, "paid"), "refused": (DROP, "sold_out"), "visitor": (DROP, "visitor")}
-# {(release, place): the roles that are played there}
-PLAYED = {("current", "hosted"): ROLES, ("current", "embedded"): ("back", "refused", "visitor"),
-          ("earlier", "hosted"): ("back", "winner", "refused", "visitor"), ("earlier", "embedded"): ("refused",)}
+# {place: the roles that are played there}
+PLAYED = {"hosted": ROLES, "embedded": ("back", "refused", "visitor")}
 PRODUCT_PAGE = """<!doctype html><html lang="en"><title>shop</title><holdfast-sale sale="{link.sale}"></holdfast-sale>
 <script>document.querySelector("holdfast-sale").token = "{link.token}"</script>
 <script type="module" src="{cache}/holdfast-sale.js"></script></html>"""
@@ -130,7 +128,7 @@ async def replay(window):
             await tab.on_timer()
         now_ms = end_ms
 
-    tab = window.shop.tab_class(window.link, send, lambda: now_ms, lambda: RANDOM)
+    tab = Tab(window.link, send, lambda: now_ms, lambda: RANDOM)
     await tab.open()
     if window.pressed_ms is not None:
         await advance(window.pressed_ms)
@@ -158,21 +156,20 @@ def serve(stack, folder):
     return f"http://127.0.0.1:{server.server_port}"
 
 
-def arrive(stack, driver, shops, folder, origin):
+def arrive(stack, driver, shop, folder, origin):
     """Returns the windows by name. Those at the waiting line and the draw have entered."""
     windows = {}
     for role, (sale, _) in ROLES.items():
-        for release, shop in shops.items():
-            for number in range(FAR_BACK + 1 if role == "back" else 0):
-                shop.stage.expect(201, "POST", f"/v1/sales/{LINE}/entries", {"sku": LINE, "quantity": 1}, who=f"user:u{number}")
-            for place in ("hosted", "embedded"):
-                if role not in PLAYED[release, place]:
-                    continue
-                name = f"{release}-{place}-{role}"
-                link = shop.link(sale, "" if role == "visitor" else name, origin if place == "embedded" else "")
-                windows[name] = Window(stack, driver, shop, role, link, folder / name)
-                if sale != DROP:
-                    windows[name].press()
+        for number in range(FAR_BACK + 1 if role == "back" else 0):
+            shop.stage.expect(201, "POST", f"/v1/sales/{LINE}/entries", {"sku": LINE, "quantity": 1}, who=f"user:u{number}")
+        for place, roles in PLAYED.items():
+            if role not in roles:
+                continue
+            name = f"{place}-{role}"
+            link = shop.link(sale, "" if role == "visitor" else name, origin if place == "embedded" else "")
+            windows[name] = Window(stack, driver, shop, role, link, folder / name)
+            if sale != DROP:
+                windows[name].press()
     return windows
 
 
@@ -183,14 +180,12 @@ def catch_up(windows, unix_time_s):
         window.advance(max(0, unix_time_s - window.opened_s - window.now_ms / 1000))
 
 
-def sell(shops, windows, opens_s):
+def sell(shop, windows, opens_s):
     for before_s in (20, DRAW_S - 3):
         catch_up(windows, opens_s - before_s)
-    for shop in shops:
-        shop.draw()
+    shop.draw()
     catch_up([window for window in windows if window.role == "loser"], opens_s - 5)
-    for shop in shops:
-        shop.wait_for_opening()
+    shop.wait_for_opening()
     catch_up(windows, opens_s)
     for window in windows:
         while window.run("return e.state") in ("before", "waiting"):
@@ -202,26 +197,22 @@ def sell(shops, windows, opens_s):
         window.advance(20)
         if window.role == "winner":
             window.shop.pay(window.run("return e.run.data.order"))
-    for shop in shops:
-        shop.move_line()
+    shop.move_line()
     time.sleep(3)  # the lifetime of a cached view, rounded up by nginx
     for window in windows:
-        window.advance(70 if window.role == "first" or window.shop.tab_class is EarlierTab else 320)
+        window.advance(70 if window.role == "first" else 320)
 
 
 def main():
-    builds = {"current": harness.build(), "earlier": build_of("230a38fc", harness.build())}
     with contextlib.ExitStack() as stack:
         folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
         origin, driver = serve(stack, folder), stack.enter_context(browser())
-        stages = {release: stack.enter_context(Cluster(build, nodes=1, gateway_options=["--allow-origin", origin])).stage
-                  for release, build in builds.items()}
-        gather_crowd(stages["current"])
+        stage = stack.enter_context(Cluster(harness.build(), nodes=1, gateway_options=["--allow-origin", origin])).stage
+        gather_crowd(stage)
         opens_s = time.time() + WAIT_S
-        shops = {release: WaitingShop(stage, opens_s, opens_s - DRAW_S, {DROP: 1, LINE: 0, DRAW: 0})
-                 for release, stage in stages.items()}
-        windows = arrive(stack, driver, shops, folder, origin)
-        sell(shops.values(), windows.values(), opens_s)
+        shop = WaitingShop(stage, opens_s, opens_s - DRAW_S, {DROP: 1, LINE: 0, DRAW: 0})
+        windows = arrive(stack, driver, shop, folder, origin)
+        sell(shop, windows.values(), opens_s)
         harness.run_cases({name: functools.partial(compare, window) for name, window in windows.items()})
 
 

@@ -1,28 +1,23 @@
 """The example shop with the demo's cluster: somebody signs in, buys a radio by clicks, and gets the mails. Then an
 administrator looks at the dashboard, sees a webhook without a receiver, pauses the sale, and sees a node that is down.
 
-    shop.py BUILD [SHOP]
-
-SHOP: the example of an earlier release, in whose place a customer has a program. With it the purchase alone is played, on a
-new cluster and on one that was upgraded.
+    shop.py BUILD
 """
 import hmac
 import json
 import os
 import signal
 import socket
-import sys
 import time
 
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
 import harness
-import first_format
 from clients.demo_shop import report
 from clients.web import fetch
 from clients.webhooks import sign
-from demo_cluster import BUILD, ENVIRONMENT, ctl, demo
+from demo_cluster import ENVIRONMENT, ctl, demo
 from gateway_harness import base64url
 from buyers import Buyer, browser
 from processes import wait
@@ -156,19 +151,7 @@ def check_purchase(driver, url):
     ctl("audit")
 
 
-def check_earlier(program):
-    for upgraded in (False, True):
-        options = ["--bin", first_format.folder(BUILD)] if upgraded else []
-        with demo("--nodes", 1, "--shop", program, *options), browser() as driver:
-            if upgraded:
-                ctl("cluster", "format", "raise", "--to", 2, "--yes")
-            check_purchase(driver, ENVIRONMENT["HOLDFAST_SHOP_URL"])
-
-
 def main():
-    if len(sys.argv) > 2:
-        check_earlier(sys.argv[2])
-        return
     with demo("--nodes", 1, "--shop", harness.ROOT / "examples/shop/shop.py", backup=True) as base, \
             browser() as driver:
         url = ENVIRONMENT["HOLDFAST_SHOP_URL"]

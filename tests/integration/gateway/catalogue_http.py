@@ -16,8 +16,6 @@ PRICE_MAX = 10**11
 
 def prepare(stage):
     stage.shop = Shop(stage)
-    check_ordinary_sale(stage.shop, "before-the-raise")
-    stage.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
     create(stage.shop, "shop")
     for sku in ("mug", "tea", *LONG_SKUS):
         stage.put_sku(sku, 10000)
@@ -40,7 +38,7 @@ def confirm(shop, order, status=200):
 
 
 def test_ordinary_sales_refuse_carts(stage):
-    check_ordinary_sale(stage.shop, "after-the-raise")
+    check_ordinary_sale(stage.shop, "ordinary")
     stage.shop.open_sale("gone", {"A": 1}, units=0)
     warm(stage, "gone", "SOLD_OUT")
     expect(press(stage, "gone", lines=priced(A=1)).json, status=400, field="/lines/0/unit_price")
@@ -118,8 +116,6 @@ def test_batch_of_several_sales(stage):
     orders = [cart(priced(mug=3), "north"), cart(lines(cap=1), "mixed"), cart(priced(mug=3), "nowhere"),
               cart(priced(mug=4), "south", note="ä"), cart(priced(mug=1) + priced(mug=2)), cart(priced(cap=1), "mixed")]
     orders = [{**order, "key": f"mixed-{number}"} for number, order in enumerate(orders)]
-    unknown = ("POST", "/v1/orders", cart(priced(mug=1), "nowhere"), "shop")
-    wait("the gateway knows the format", lambda: shop.race(unknown)[0].status == 404)
     invalid(shop, "/orders/5/lines/0/unit_price", "POST", "/v1/orders/batch", {"orders": orders})
     results = shop.call(200, "POST", "/v1/orders/batch", {"orders": orders[:5]})["results"]
     assert [(result["status"], "replayed" in result) for result in results] == [(s, False) for s in (201, 201, 404, 201, 400)]
@@ -152,8 +148,9 @@ def test_editing(stage):
                         ("strikes_max", 1), ("open_to_all_at", "2120-01-01T00:00:00Z"), ("token_claims", [{"name": "a"}]),
                         ("catalogue", False), ("catalogue", None)):
         invalid(shop, "/" + name, "PATCH", path, {name: value}, "admin")
-    invalid(shop, "/catalogue", "PATCH", "/v1/sales/before-the-raise", {"catalogue": True}, "admin")
-    invalid(shop, "/catalogue", "PUT", "/v1/sales/before-the-raise", CATALOGUE, "admin", If_Match="*")
+    shop.open_sale("drop", {"hat": 5})
+    invalid(shop, "/catalogue", "PATCH", "/v1/sales/drop", {"catalogue": True}, "admin")
+    invalid(shop, "/catalogue", "PUT", "/v1/sales/drop", CATALOGUE, "admin", If_Match="*")
     for method, part, body in (("PUT", "offers/mug", {"unit_price": 1}), ("PATCH", "page", {"shop": "Halden"}),
                                ("POST", "eligibilities", {"user_id": "ann"}),
                                ("POST", "entries", {"user_id": "ann", "sku": "mug", "quantity": 1})):

@@ -21,7 +21,6 @@ Each case is one connection. Its fields:
     body_has    members the answer's JSON must have
     detail_has  a part of the problem's detail
     same_as     name of an earlier case whose answer must have the same status and body, byte for byte
-    format      1: in a cluster that was upgraded and is still in that data format
 $NAME in path, body and headers is what the stage calls that: $order, $paid, $expired, $foreign, …
 """
 import functools
@@ -30,7 +29,6 @@ import pathlib
 import re
 
 import harness
-import first_format
 import openapi_schema
 from clusters.gateway import arguments
 from gateway_harness import Stage
@@ -207,10 +205,7 @@ def main():
         cases = [c for c in cases if "raw" not in c and not c.get("closed") and "Transfer-Encoding" not in c.get("headers", {})]
     cases = [c for c in cases if not only or c["name"] in only]
     assert cases, "there is no such case"
-    for program, data_format in ((node, None), (first_format.program(pathlib.Path(node).resolve().parents[1]), 1)):
-        chosen = [c for c in cases if c.get("format") == data_format]
-        if chosen:
-            run_table(gateway, program, chosen, options)
+    run_table(gateway, node, cases, options)
 
 
 if __name__ == "__main__":

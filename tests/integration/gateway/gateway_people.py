@@ -17,11 +17,9 @@ def entries(c: Cluster) -> list[list[str]]:
 def main() -> None:
     with Cluster(harness.build(), nodes=1) as c:
         stage = c.stage
-        if c.ctl_json("cluster", "format")["format"] < 4:
-            c.ctl("cluster", "format", "raise", "--to", 4, "--yes")
         c.ctl("cluster", "database", "none", "--yes")
-        c.wait("the gateway knows the format", lambda: stage.call(
-            "GET", "/v1/orders", who="operator").status == 403 and entries(c))
+        stage.expect(403, "GET", "/v1/orders", who="operator")
+        c.wait("the refusal is in the audit log", lambda: entries(c))
         assert entries(c) == [["operator", "http", "GET /v1/orders", "FORBIDDEN", "key operator, operator"]], entries(c)
 
         stage.expect(201, "PUT", "/v1/skus/A", {}, who="manager", listener="admin", headers={"If-None-Match": "*"})

@@ -9,7 +9,6 @@ import pathlib
 import time
 
 import harness  # noqa: F401
-import first_format
 from clients.metrics import metric
 from clients.times import timestamp
 from clusters.gateway import run_gateway_tests
@@ -233,12 +232,6 @@ def test_hidden_figures(stage):
     stage.put_sku("secret", 0)
     stage.put_sale("hidden", ["secret"], figures_hidden=True)
     assert "available" not in press_refused_early(stage, "hidden", "SOLD_OUT", "secret").json
-    with Stage(stage.gateway_path, first_format.program(pathlib.Path(stage.node_path).parents[1], 5)) as old:
-        old.start()
-        old.put_sku("few", 2)
-        old.put_sale("kept", ["few"], figures_hidden=True, line_hold_ms=60000)  # The leader refuses this entry in format 5.
-        refusal = old.expect(409, "POST", "/v1/sales/kept/entries", {"sku": "few", "quantity": 3}, who="user:ann")
-    assert "available" not in refusal.json and "holdfast-stock" not in refusal.headers, (refusal.headers, refusal.body)
 
 
 def check_opening(stage, sale, meanwhile=lambda: None):

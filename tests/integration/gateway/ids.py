@@ -8,9 +8,8 @@ import shlex
 import urllib.parse
 
 import harness  # noqa: F401
-import first_format
 from clients.demo_shop import after_adoption, audit, open_sale
-from demo_cluster import BUILD, DEMO, ctl, demo, rows
+from demo_cluster import DEMO, ctl, demo, rows
 
 SKU, SALE = "GTIN 400/blue=red, 5%", "rush 50%/a"
 USERS = ["o'neil@müller.example", '李 "小" <b>龙</b>', "'; DROP TABLE x; --", "=1+1"]
@@ -27,12 +26,6 @@ def hint(said, behind):
 
 
 def sell():
-    refused = ctl("sku", "put", SKU, status=4)
-    assert "format" in refused, refused
-    ctl("sku", "put", "plain")
-    refused = ctl("sku", "adjust", "plain", "-1", status=4)
-    assert "write-off" not in refused, refused  # this format has none
-    ctl("cluster", "format", "raise", "--to", "3", "--yes")
     ctl("sku", "put", SKU)
     ctl("sku", "adjust", SKU, "+10")
     assert hint(ctl("sku", "adjust", SKU, "-11", status=4), "write-off") == [SKU, "11"]
@@ -71,7 +64,7 @@ def adopt():
 
 
 def main():
-    with demo("--bin", first_format.folder(BUILD)):
+    with demo():
         sell()
         check()
         adopt()

@@ -2,7 +2,7 @@ test('gateway_people', find_program('python3'), args: [files('gateway_people.py'
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('ids', find_program('python3'), args: [files('ids.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 # If-Match and If-None-Match on every route that writes.
 test('preconditions', find_program('python3'), args: [files('preconditions.py'), meson.project_build_root()],
@@ -21,22 +21,22 @@ test('refusals', find_program('python3'), args: [files('refusals.py'), meson.pro
 # The gateway in front of a real node. Again, one of them: tests/integration/gateway/gateway_http.py GATEWAY NODE NAME
 foreach name : ['gateway_http', 'gateway_tokens', 'gateway_traces', 'gateway_tls', 'gateway_certificates']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: ['main', 'threads'], timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
+    suite: ['main', 'threads'], timeout: 300, depends: [holdfast_gateway, holdfastd])
 endforeach
 slow_cases = ['who_waits_costs_nothing', 'slow_reader_harms_nobody', 'a_slow_line_gets_the_whole_answer']
 script = [files('gateway_behaviour.py'), holdfast_gateway, holdfastd]
 test('gateway_behaviour', find_program('python3'), args: [script, '--except', slow_cases],
-  suite: ['main', 'threads'], timeout: 300, depends: first_format)
+  suite: ['main', 'threads'], timeout: 300)
 test('gateway_behaviour-cases', find_program('python3'), args: [script, slow_cases],
-  suite: ['cluster', 'threads'], timeout: 300, depends: first_format)
+  suite: ['cluster', 'threads'], timeout: 300)
 
 # Extras, payments under way, exchanges and parts, with the examples of their guides.
 foreach name : ['order_totals', 'order_exchanges']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: 'main', timeout: 300, depends: [first_format, format_5, holdfast_gateway, holdfastd, holdfastctl])
+    suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 endforeach
 
-test('catalogue_http', find_program('python3'), args: [files('catalogue_http.py'), holdfast_gateway, format_7],
+test('catalogue_http', find_program('python3'), args: [files('catalogue_http.py'), holdfast_gateway, holdfastd],
   suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 
 foreach name, suite : {'large_pages': 'cluster', 'small_pages_are_cheap': 'bench'}
@@ -50,7 +50,7 @@ test('gateway_https', find_program('python3'), args: [files('gateway_https.py'),
 # They measure memory and time, which thread sanitizers change.
 foreach name : ['gateway_shares', 'gateway_hot_sales', 'gateway_refuses']
   test(name, find_program('python3'), args: [files(name + '.py'), holdfast_gateway, holdfastd],
-    suite: name == 'gateway_refuses' ? 'main' : 'cluster', timeout: 300, depends: [format_5, holdfast_gateway, holdfastd, faultclock])
+    suite: name == 'gateway_refuses' ? 'main' : 'cluster', timeout: 300, depends: [holdfast_gateway, holdfastd, faultclock])
 endforeach
 
 # Again, over HTTPS with two workers.
@@ -58,14 +58,14 @@ foreach name : ['gateway_http', 'gateway_behaviour', 'gateway_shares', 'gateway_
   test(name + '-https-workers', find_program('python3'),
     args: [files(name + '.py'), holdfast_gateway, holdfastd, '--https-workers'],
     suite: name == 'gateway_shares' ? 'release' : 'cluster', timeout: 300,
-    depends: [first_format, format_5, holdfast_gateway, holdfastd, faultclock])
+    depends: [holdfast_gateway, holdfastd, faultclock])
 endforeach
 
 # Debian's Python has python3-h2 and python3-jsonschema.
 with_h2 = ['python3-h2', '--', system_python.full_path()]
 test('gateway_http-http2', needs,
   args: [with_h2, files('gateway_http.py'), holdfast_gateway, holdfastd, '--https-workers', '--http2'],
-  suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd])
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd])
 test('gateway_http2', needs, args: [with_h2, files('gateway_http2.py'), holdfast_gateway, holdfastd],
   suite: ['main', 'threads'], timeout: 300, depends: [holdfast_gateway, holdfastd])
 test('gateway_http2_shared', needs, args: [with_h2, files('gateway_http2_shared.py'), holdfast_gateway, holdfastd],
@@ -91,7 +91,7 @@ test('nginx_front', find_program('python3'), args: [files('nginx_front.py'), hol
 # The same arguments.
 test('token_claims', find_program('python3'),
   args: [files('token_claims.py'), holdfast_gateway, holdfastd],
-  suite: 'main', timeout: 300, depends: [first_format, holdfast_gateway, holdfastd, holdfastctl])
+  suite: 'main', timeout: 300, depends: [holdfast_gateway, holdfastd, holdfastctl])
 
 main_cases = ['number_of_workers', 'connections_spread_evenly', 'a_worker_is_killed_under_load', 'metrics_cover_all_workers']
 test('gateway_workers', find_program('python3'), args: [files('gateway_workers.py'), holdfast_gateway, holdfastd, main_cases],
@@ -104,4 +104,4 @@ test('route_problems', find_program('python3'), args: [files('route_problems.py'
   suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfastctl])
 
 test('shelf_http', find_program('python3'), args: [files('shelf_http.py'), meson.project_build_root()],
-  suite: 'main', timeout: 300, depends: [format_8, holdfastd, holdfast_gateway, holdfastctl])
+  suite: 'main', timeout: 300, depends: [holdfastd, holdfast_gateway, holdfastctl])

@@ -200,7 +200,7 @@ def test_a_retry_is_no_first_try(stage):
 
 
 def test_event_streams_leave_room_for_orders(stage):
-    """Pages of earlier releases open them during a pause. Without a limit, 384 take all that Debian gives a worker."""
+    """Without a limit, 384 of them take all that Debian gives a worker."""
     front = Front(stage, [stage.ports["public"]] * 2, f'include "{RULES}";\n')
     with contextlib.ExitStack() as stack:
         for number in range(105):

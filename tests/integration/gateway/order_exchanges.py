@@ -2,15 +2,9 @@
 
     order_exchanges.py GATEWAY NODE [NAME …]        only the tests with these names
 """
-
-import pathlib
-
 import harness  # noqa: F401
-import first_format
 from clients.shop_api import Shop, event, expect, lines
 from clusters.gateway import run_gateway_tests
-from gateway_harness import Stage
-from processes import wait
 
 ROUNDS = 10  # of a race: each request is sent first in half of them
 
@@ -199,22 +193,12 @@ def test_a_kit_against_its_own_part(stage):
 
 
 def test_who_may_close_an_order(stage):
-    with Stage(stage.gateway_path, first_format.program(pathlib.Path(stage.node_path).parents[1], 5)) as old:
-        old.start()
-        check_closing(old)
-
-
-def check_closing(stage):
     def patch(status, who, closed):
         return shop.call(status, "PATCH", f"/v1/orders/{order}", {"exchanges_closed": closed}, who)
 
-    shop = Shop(stage)
+    shop = stage.shop
     shop.open_sale("coats", {"c1": 1000, "c2": 1000}, buyer_exchange_until="2099-01-01T00:00:00.000Z")
     order = shop.buy("coats", "jo", "c1")
-    expect(patch(501, "shop", True), code="UNSUPPORTED")
-    stage.ctl("cluster", "format", "raise", "--to", "6", "--yes")
-    wait("the gateway knows the format",
-         lambda: stage.call("PATCH", f"/v1/orders/{order}", {"exchanges_closed": False}, who="shop").status == 200)
     for closed in (True, False, True, None, True):
         before = shop.order(order)
         for who in ("user:jo", "backend", "manager", "finance", "viewer"):

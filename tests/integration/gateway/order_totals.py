@@ -8,18 +8,16 @@ import json
 import pathlib
 
 import harness  # noqa: F401
-import first_format
 from clients.metrics import metric, metrics
 from clients.shop_api import Shop, event, expect, extras, lines
 from clusters.gateway import run_gateway_tests
-from gateway_harness import Stage
 from processes import wait_until
 from timing import attempts, in_time
 
 DAYS_5_MS = 5 * 86400000
 DELIVERY = extras(Delivery=490)
 MISMATCH = ("The payment is 14.90 EUR, but the order costs 10.00 EUR. Refund the payment. "
-            "If only the report was wrong, correct it and send it with {} payment_id instead.")
+            "If only the report was wrong, correct it and send it with the same payment_id instead.")
 LONG_LABEL = [{"label": "ä" * 24, "amount": 490}]
 BAD_EXTRAS = [
     (DELIVERY * 9, "/extras"),
@@ -76,7 +74,7 @@ def test_a_wrong_amount_earns_no_strike(stage):
     shop.open_sale("strict", {"cap": 1000}, payment_timeout_ms=300, strikes_max=1)
     paying, idle = (shop.place("strict", user, "cap")["order_id"] for user in ("paying", "idle"))
     expect(shop.report("succeeded", paying, order_id=paying, amount=1490), outcome="rejected", reason="AMOUNT_MISMATCH",
-           detail=MISMATCH.format("the same"))
+           detail=MISMATCH)
     assert wait_until(lambda: {shop.order(order)["status"] for order in (paying, idle)} == {"expired"}, every_s=0.05)
     expect(shop.call(403, "POST", "/v1/orders", post("idle")), code="DENYLISTED")
     shop.place("spring", "paying", "shirt")
@@ -235,33 +233,6 @@ def test_ignored_progress(stage):
             assert (answer["outcome"], answer["reason"]) == ("ignored", reason) and says in answer["detail"], answer
     for placed in (plain, debit):
         expect(shop.order(placed["order_id"]), version=1, pay_by=placed["pay_by"])
-
-
-def test_an_older_format(stage):
-    with Stage(stage.gateway_path, first_format.program(pathlib.Path(stage.node_path).parents[1])) as old:
-        old.start()
-        check_older_format(Shop(old), "one", "a new")
-        old.ctl("cluster", "format", "raise", "--to", "4", "--yes")
-        check_older_format(Shop(old), "four", "the same", "a new")  # The gateway keeps to format 1 for some seconds.
-
-
-def check_older_format(shop, name, *ids):
-    shop.open_sale(name, {name: 1000})
-    order = shop.place(name, "ann", name)["order_id"]
-    for kind in ("pending", "failed"):
-        for fields in ({"order_id": order}, {"reference": "none"}, {}):
-            assert shop.report(kind, "p", **fields) == {
-                "outcome": "ignored", "reason": "NO_PAYMENT",
-                "detail": "Only events of the types payment.succeeded and payment.refunded are recorded."}
-    for payment, added in (("a", DELIVERY), ("b", "none")):
-        rejected = shop.report("succeeded", name + payment, order_id=order, amount=1490, extras=added)
-        assert rejected["outcome"] == "rejected" and rejected["detail"] in (MISMATCH.format(id_) for id_ in ids), rejected
-    shop.call(501, "POST", "/v1/orders", post("ann", extras=DELIVERY))
-    shop.call(501, "PATCH", f"/v1/orders/{order}", {"extras": DELIVERY})
-    shop.call(501, "POST", f"/v1/orders/{order}/exchange", {"user_id": "bob"})
-    shop.call(501, "PUT", "/v1/skus/pack", {"parts": lines(shirt=2)}, "admin", If_None_Match="*")
-    expect(shop.report("succeeded", name, order_id=order, amount=1000, extras=extras(Fee=1, Voucher=-1)), outcome="paid")
-    expect(shop.order(order), amount=1000, goods_amount=1000, extras=None)
 
 
 if __name__ == "__main__":

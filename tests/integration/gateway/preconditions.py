@@ -9,7 +9,6 @@ import itertools
 import json
 
 import harness
-import first_format
 from cluster import Cluster
 
 BUILD = harness.build()
@@ -134,27 +133,19 @@ def other_routes(shop):
 
 
 @contextlib.contextmanager
-def shop_in_format(data_format):
-    cluster = Cluster(BUILD, nodes=1)
-    cluster.holdfastd = first_format.program(BUILD)
-    with cluster:
-        cluster.ctl("cluster", "format", "raise", "--to", data_format, "--yes")
-        cluster.stage.gateway.stop()
-        cluster.start_gateway()  # the other one hears of it within a quarter of a second
+def new_shop():
+    with Cluster(BUILD, nodes=1) as cluster:
         cluster.stage.wait_ready()
         yield Shop(cluster)
 
 
 def test_every_route():
-    for data_format in (9, 5, 3, 2):
-        with shop_in_format(data_format) as shop:
-            check_all(shop, data_format)
+    with new_shop() as shop:
+        check_all(shop)
 
 
-def check_all(shop, data_format):
+def check_all(shop):
     for route, (make, tail, body) in shop.routes().items():
-        if data_format < {"/exchange": 5, "/ship": 9, "/unship": 9}.get(tail, 0):
-            continue
         path = make()
         tag = shop.stage.expect(200, "GET", path, who="admin").headers["etag"]
 
@@ -197,7 +188,7 @@ def check_all(shop, data_format):
 
 def test_two_at_once():
     """Of those that name the same version one succeeds. A repeated request gets its answer all the same."""
-    with shop_in_format(3) as shop:
+    with new_shop() as shop:
         path = shop.order()
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             for _ in range(20):
@@ -220,7 +211,7 @@ def race(shop, make, tail, body, **headers):
 
 def test_stock():
     """Of changes of stock for the same units one succeeds. Orders change nothing of that, nor does a repeated request."""
-    with shop_in_format(3) as shop:
+    with new_shop() as shop:
         for tail, body in (("/adjustments", {"delta": 5}), ("/count", {"counted": 100}), ("/write-off", {"units": 1})):
             path = shop.sku()
             tag = shop.stage.expect(200, "GET", path, who="admin").headers["etag"]
@@ -239,7 +230,7 @@ def test_stock():
 
 def test_gone_at_once():
     """Of those who remove what has no ETag, and expect it to be there, one succeeds."""
-    with shop_in_format(3) as shop:
+    with new_shop() as shop:
         for make, tail, body, _missing in shop.things().values():
             if body is None:
                 assert race(shop, make, tail, body, If_Match="*") == [204] + [412] * 7, make

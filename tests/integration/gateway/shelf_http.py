@@ -10,7 +10,6 @@ import urllib.parse
 from typing import Any
 
 import harness
-import first_format
 from clients.shop_api import Shop, expect, lines
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from gateway_harness import Answer
@@ -92,24 +91,6 @@ class Warehouse:
 
 def path_of(sku: str) -> str:
     return "/v1/skus/" + urllib.parse.quote(sku, safe="")
-
-
-def check_format_8(w: Warehouse) -> None:
-    w.create("old", 5)
-    confirmation = w.confirm(w.reserve(old=1))
-    order = confirmation["order_id"]
-    sku = w.sku("old")
-    assert "missing" not in confirmation and not {"shipped", "on_hand", "stock_version", "moved_at", "floor"} & set(sku)
-    refusals = [w.change(501, order, "ship"), w.change(501, order, "unship"), w.count(501, "old", on_hand=1),
-                w.count(501, "old", counted=1, stock_version=1), w.change(501, order, "refund", "shop", shipped=True),
-                w.change(501, order, "exchange", "shop", user_id="bob", shipped=True),
-                w.call(501, "PUT", "/v1/skus/old", {"floor": -1}, If_Match="*")]
-    assert all("cluster format" in refusal["detail"] for refusal in refusals), refusals
-    batch = [{"key": "new", "sku": "old", "on_hand": 1}]
-    expect(w.call(200, "POST", "/v1/stock/counts", {"counts": batch})["results"][0], status=501)
-    newer = {"shipped": 1, "on_hand": 2, "stock_version": 3, "moved_at": "2020-01-01T00:00:00Z", "floor": 0}
-    w.call(200, "PUT", "/v1/skus/old", {**sku, **newer}, If_Match='"1"', Idempotency_Key="whole")
-    assert w.sku("old") == sku
 
 
 def test_ship_and_unship(w: Warehouse) -> None:
@@ -406,10 +387,8 @@ def test_history_with_shipments(w: Warehouse) -> None:
 
 def main() -> None:
     build = harness.build()
-    with cluster_with_postgres(build, shop_key=True, holdfastd=first_format.program(build, 8)) as (cluster, _, _):
+    with cluster_with_postgres(build, shop_key=True) as (cluster, _, _):
         warehouse = Warehouse(cluster)
-        check_format_8(warehouse)
-        cluster.ctl("cluster", "format", "raise", "--to", 9, "--yes")
         harness.run_tests(globals(), fixture=lambda _: contextlib.nullcontext(warehouse))
 
 

@@ -6,11 +6,9 @@ import contextlib
 import datetime
 import itertools
 import json
-import pathlib
 import time
 
 import harness
-import first_format
 from clients.metrics import metric
 from clients.times import at
 from clusters.gateway import arguments
@@ -310,17 +308,12 @@ def prepare(stage):
         stage.wait_ready()
         stage.gateways.append(stage.ports)
     stage.put_sku("A", 1000)
-    stage.put_sale("format-1", ["A"])
-    answer = stage.call("PATCH", "/v1/sales/format-1", {"token_claims": [CAPTCHA]}, who="admin", listener="admin")
-    assert (answer.status, answer.code) == (501, "UNSUPPORTED"), answer.body
-    assert order(stage, "format-1", "ann", "format-1").status == 201
-    stage.ctl("cluster", "format", "raise", "--to", "3", "--yes")
     stage.ctl("cluster", "database", "none", "--yes")
 
 
 def main():
     gateway, node, names = arguments()
-    with Stage(gateway, first_format.program(pathlib.Path(node).parents[1])) as stage:
+    with Stage(gateway, node) as stage:
         prepare(stage)
         harness.run_tests(globals(), names=names, fixture=lambda _: contextlib.nullcontext(at_gateway(stage, 0)))
 

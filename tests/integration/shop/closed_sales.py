@@ -8,10 +8,8 @@ import re
 import shlex
 
 import harness
-import first_format
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
-from holdfastctl import REFUSED
 from skips import require_postgres
 from time_jump import DAY_MS, HOUR_MS, TimeJump
 
@@ -66,14 +64,6 @@ def test_a_refused_swap_sends_the_buyer_to_the_shop(shop):
     answer = shop.swap("first")
     assert answer.code == "SOLD_OUT" and "Contact the shop" in answer.json["detail"], answer.body
     assert shop.swap("first").json["detail"] == answer.json["detail"]
-
-
-def test_format_7_has_neither_control(shop):
-    assert shop.patch(late_payment="refund").code == "SALE_CLOSED"
-    for policy in "refund", "accept_if_available":
-        shop.ctl("sale", "put", "old", "--late-payment", policy, status=REFUSED, says="SALE_CLOSED")
-    assert shop.pay("bob", accept_late=True).status == 501 and shop.status("bob") == "expired"
-    shop.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
 
 
 def test_the_shop_accepts_a_late_payment(shop):
@@ -141,6 +131,6 @@ def test_a_late_cart_without_prices_gets_the_same_advice(shop):
 
 if __name__ == "__main__":
     require_postgres()
-    with cluster_with_postgres(BUILD, "--shards", "4", holdfastd=first_format.program(BUILD, 7)) as (CLUSTER, _, URL):
+    with cluster_with_postgres(BUILD, "--shards", "4") as (CLUSTER, _, URL):
         SHOP = Shop(CLUSTER, URL)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))

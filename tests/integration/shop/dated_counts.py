@@ -57,12 +57,6 @@ class Shelf:
                                 stdout=subprocess.DEVNULL, **streams)
 
 
-def without_sold(etag):
-    """The ETag as release 0.5.0 wrote it."""
-    version, received, _sold, digest = etag.split(".")
-    return f"{version}.{received}.{digest}"
-
-
 def test_sold_out_meanwhile(shelf):
     etag = shelf.etag()
     shelf.sell(10)
@@ -190,18 +184,14 @@ def test_key_of_a_refused_count(shelf):
     shelf.count(422, **count, counted=8)
 
 
-def test_etags_of_earlier_releases(shelf):
+def test_conditional_reads(shelf):
     shelf.sell(2)
     etag = shelf.etag()
-    older = without_sold(etag)
-    for tag in (etag, older):
-        assert shelf.get(304, {"If-None-Match": tag}).headers["etag"] == tag
-        assert shelf.get(200, {"If-Match": tag}).headers["etag"] == etag
-    for tag in (older, etag):  # The second is a retry of what an older gateway has submitted.
-        assert shelf.count(etag=tag, key="older", counted=9, unshipped=0)["change"] == 1
-    shelf.count(412, etag=older, counted=9, unshipped=0)
-    shelf.get(412, {"If-Match": older})
-    assert shelf.count(etag='"1.11.0000000000000000"', counted=10, unshipped=0)["change"] == 1  # a hash of digits
+    assert shelf.get(304, {"If-None-Match": etag}).headers["etag"] == etag
+    assert shelf.get(200, {"If-Match": etag}).headers["etag"] == etag
+    assert shelf.count(etag=etag, counted=9, unshipped=0)["change"] == 1
+    shelf.count(412, etag=etag, counted=9, unshipped=0)
+    shelf.get(412, {"If-Match": etag})
 
 
 def test_steady_sales(shelf):

@@ -11,12 +11,10 @@ import subprocess
 import sys
 
 import harness
-import first_format
 from clients.metrics import metric
 from clients.times import at
 from cluster import Cluster
 from clusters.persisting import wait_persisted
-from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
@@ -140,33 +138,6 @@ def test_a_month_later():
             assert refusal(c, "lots") == (503, "ARCHIVE_AWAY")
             server.run("stop")
             assert refusal(c, "lots") == (503, "ARCHIVE_AWAY")
-
-
-def test_format_6_before_and_after_the_migration():
-    with PrivatePostgres() as server:
-        url = server.migrated_database(BUILD)
-        server.sql("DROP TABLE holdfast.draw_lists; DELETE FROM holdfast.schema_migrations WHERE version > 33", url)
-        with Cluster(BUILD, nodes=1, node_options=["--postgres-url", node_role(server, url), "--shards", "4"],
-                     holdfastd=first_format.program(BUILD, 5)) as c:
-            time = TimeJump(BUILD, c)
-            c.ctl("cluster", "format", "raise", "--to", "6", "--yes")
-            c.ctl("cluster", "format", "raise", "--to", "7", "--yes", status=REFUSED, says="format 7 needs 34")
-            open_draw(c, "lost")
-            ids = enter_and_draw(c, "lost", 3)
-            assert set(verify(c, "lost")) == ids
-            time.forward(2 * DAY_MS)
-            wait_forgotten(c)
-            assert refusal(c, "lost") == (410, "DRAW_LIST_GONE")
-            c.ctl("persist", "status")
-
-            c.ctl("migrate", "up", "--postgres-url", url)  # which also grants the privileges
-            assert refusal(c, "lost") == (410, "DRAW_LIST_GONE")
-            open_draw(c, "kept", day=2)
-            ids = enter_and_draw(c, "kept", 3)
-            c.wait("the list is stored", lambda: stored(server, url, "kept") == [3])
-            time.forward(2 * DAY_MS)
-            wait_forgotten(c)
-            assert set(verify(c, "kept")) == ids
 
 
 def test_without_postgres():

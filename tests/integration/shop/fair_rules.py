@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The rules of data format 6, over HTTP and from the command line, to PostgreSQL. The cluster is raised while buyers wait.
+"""Waiting lines for kits, refunds of units and money, and outdated checkouts: from HTTP and the CLI to PostgreSQL.
 
 Usage: fair_rules.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """
@@ -9,7 +9,6 @@ import subprocess
 import sys
 
 import harness
-import first_format
 from clients.demo_shop import after_adoption, audit, http, open_sale, place, report, sell
 from demo_cluster import DEMO, ENVIRONMENT, ctl, demo, rows
 from processes import wait
@@ -35,50 +34,6 @@ def wait_for_turn(sale, user):
     wait(f"{user} gets an order", lambda: state(sale, user) == "ordered")
 
 
-def test_format_5_refuses_a_refund_of_both():
-    order = place("spring", "ann")["order_id"]
-    ctl("order", "pay", order)
-    http("POST", f"/v1/orders/{order}/refund", {"lines": [{"sku": "shirt", "quantity": 1}], "amount": 1}, key="early", status=501)
-    ctl("order", "refund", order, "--line", "shirt=1", "--amount", "0", status=4)
-    assert ctl("order", "refund", order, "--restock")["amount"] == 1000
-
-
-def order_or_wait(sale, user, sku, quantity, status):
-    body = {"sale_id": sale, "user_id": user, "lines": [{"sku": sku, "quantity": quantity}], "if_sold_out": "line"}
-    return http("POST", "/v1/orders", body, key=f"{user}-{quantity}", status=status)
-
-
-def test_format_5_refuses_a_request_that_would_freeze_the_sale():
-    stock("mug", 5)
-    ctl("sku", "put", "mugs", "--part", "mug=6")
-    open_sale("mugs", "--offer", "mug=100,max=10", "--offer", "mugs=500", "--line-hold", "10m")
-    for refusal in (enter("mugs", "greedy", "mug", 6, 409), order_or_wait("mugs", "greedy", "mug", 6, 409)):
-        assert (refusal["code"], refusal["available"]) == ("SOLD_OUT", 5) and "cannot wait" in refusal["detail"], refusal
-    assert enter("mugs", "greedy", "mugs", 1, 409)["available"] == 0
-    assert "cannot wait" in ctl("line", "enter", "mugs", "greedy", "mug", "--quantity", 6, status=4)
-    assert enter("mugs", "greedy", "mug", 11, 409)["code"] == "QUANTITY_LIMIT"
-
-    # Unpaid units count. Once they are paid, the entry stays and can be repeated, but leaving cannot renew its hold.
-    order = order_or_wait("mugs", "ann", "mug", 1, 201)["order_id"]
-    entry = order_or_wait("mugs", "greedy", "mug", 5, 202)["entry_id"]
-    ctl("order", "pay", order)
-    assert enter("mugs", "greedy", "mug", 5, 200)["entry_id"] == entry
-    http("DELETE", "/v1/sales/mugs/entries/greedy", status=204)
-    assert order_or_wait("mugs", "greedy", "mug", 5, 202)["entry_id"] == entry  # the stored answer
-    enter("mugs", "greedy", "mug", 5, 409)
-    order_or_wait("mugs", "bob", "mug", 1, 201)
-
-    ctl("sale", "put", "mugs", "--reset", "line-hold")
-    enter("mugs", "greedy", "mug", 6)
-
-
-def test_format_5_warns_of_a_draw_of_kits():
-    ctl("sku", "put", "outfit", "--part", "shirt", "--part", "cap")
-    open_sale("outfits", "--offer", "outfit=900", "--offer", "mugs=500")
-    said = DEMO.ctl("sale", "put", "outfits", "--allocation", "draw", "--draw-source", "dice", "--draws", "+30m").stderr
-    assert "warning: outfit has several parts" in said and "mugs" not in said, said
-
-
 def order_with(sale, user, sku, *extras):
     body = {"sale_id": sale, "user_id": user, "lines": [{"sku": sku, "quantity": 1}], "extras": list(extras)}
     return http("POST", "/v1/orders", body, key=f"{sale}-{user}", status=201)["order_id"]
@@ -95,32 +50,23 @@ def confirm(order, amount, extra, status=200, **more):
     return http("POST", f"/v1/orders/{order}/pay", body, status=status)
 
 
-def test_format_5_ignores_the_version_of_a_checkout():
-    assert report("old", order_without_its_voucher("hal"), "p-hal", 100, extras=[VOUCHER], order_version=1)["outcome"] == "paid"
-    assert confirm(order_without_its_voucher("di"), 100, VOUCHER, order_version=1)["status"] == "paid"
-
-
-def test_format_5_explains_why_a_free_order_takes_no_delivery():
-    http("PATCH", "/v1/sales/spring", {"free_orders_wait": True}, status=501)
+def test_free_order_takes_no_delivery():
     order = order_with("spring", "ed", "sticker")
     rejected = report("gift", order, "p-ed", 490, extras=[DELIVERY])
     assert rejected["reason"] == "AMOUNT_MISMATCH" and "paid when it was placed" in rejected["detail"], rejected
     assert "paid when it was placed" in confirm(order, 490, DELIVERY, status=422)["detail"]
 
 
-def test_raise_ends_a_hold_for_more_than_exists():
+def test_no_hold_for_more_than_exists():
     """Buyers can wait for any quantity of stock that has not arrived."""
     ctl("sku", "put", "seat")
     open_sale("gig", "--offer", "seat=100,max=100", "--line-hold", "10m")
     enter("gig", "greedy", "seat", 51)
     ctl("sku", "adjust", "seat", "+50")
     enter("gig", "modest", "seat")
-    assert state("gig", "modest") == "waiting"
-    ctl("cluster", "format", "raise", "--to", "6", "--yes")
     wait_for_turn("gig", "modest")
     assert state("gig", "greedy") == "waiting"
     enter("gig", "hopeful", "seat", 60)
-    assert "warning" not in DEMO.ctl("sale", "put", "outfits", "--title", "Outfits").stderr
 
 
 def test_kit_waits_for_all_its_parts():
@@ -327,6 +273,6 @@ def test_payment_of_a_pruned_order_needs_a_review():
 
 
 if __name__ == "__main__":
-    with demo("--bin", first_format.folder(harness.build(), 5)):
+    with demo():
         sell()
         harness.run_tests(globals())

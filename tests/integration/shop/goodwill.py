@@ -7,10 +7,9 @@ import contextlib
 import json
 
 import harness
-import first_format
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
-from holdfastctl import REFUSED, USAGE
+from holdfastctl import USAGE
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
@@ -50,9 +49,6 @@ class Shop:
 
 def test_refusals(shop):
     order = shop.orders["ann"]
-    assert shop.post("ann", "refund", SCRATCH, 501)["code"] == "UNSUPPORTED"
-    shop.cluster.ctl("order", "refund", order, "--amount", 2000, "--goodwill", status=REFUSED, says="format")
-    shop.cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
     for body in ({"goodwill": True}, {**SHIRT, "goodwill": True}, {**SHIRT, **SCRATCH}, {"amount": 1, "goodwill": "yes"}):
         assert shop.post("ann", "refund", body, 400)["field"] == "/goodwill", body
     for options in ((), ("--line", "shirt", "--amount", 1)):
@@ -107,6 +103,6 @@ def test_payments_days_later_lift_the_denials(shop):
 
 if __name__ == "__main__":
     require_postgres()
-    with cluster_with_postgres(BUILD, "--shards", "4", holdfastd=first_format.program(BUILD, 7)) as PARTS:
+    with cluster_with_postgres(BUILD, "--shards", "4") as PARTS:
         SHOP = Shop(*PARTS)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))

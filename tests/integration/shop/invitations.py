@@ -8,7 +8,6 @@ import pathlib
 import time
 
 import harness
-import first_format
 from clients.times import at
 from cluster import Cluster
 
@@ -127,25 +126,9 @@ def on_the_command_line(c: Cluster) -> None:
     assert get() == "shop" and ask(c, "cli", "dan") == (403, "NOT_ELIGIBLE")
 
 
-def before_the_raise(c: Cluster) -> None:
-    """An older format cannot tell: what it does not know is refused, and the rest is as it was."""
-    c.ctl("cluster", "format", "raise", "--to", 2, "--yes")
-    c.stage.put_sku("A", 100)
-    c.stage.put_sale("old", ["A"], eligibility_required=True, open_to_all_at=at(SOON_S))
-    sale = c.stage.expect(200, "GET", "/v1/sales/old?consistency=strong").json
-    assert "eligibility_granted_by" not in sale, sale
-    assert ask(c, "old", "bob") == (201, None)
-    refused = c.stage.call("PATCH", "/v1/sales/old", {"eligibility_granted_by": "shop"}, who="admin", listener="admin")
-    assert (refused.status, refused.code) == (501, "UNSUPPORTED"), refused.body
-    c.ctl("cluster", "format", "raise", "--to", 3, "--yes")
-    assert ask(c, "old", "eve") == (403, "NOT_ELIGIBLE") and order(c, "old", "bob") == (201, None)
-
-
 def main() -> None:
-    cluster = Cluster(harness.build(), nodes=1)
-    cluster.holdfastd = first_format.program(harness.build())
-    with cluster as c:
-        before_the_raise(c)
+    with Cluster(harness.build(), nodes=1) as c:
+        c.stage.put_sku("A", 100)
         members_first(c)
         what_is_named(c)
         what_is_meant(c)

@@ -13,7 +13,7 @@ test('payment-platforms', find_program('python3'), args: [files('payment_platfor
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('stock-ledger', find_program('python3'), args: [files('stock_ledger.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('dated-counts', find_program('python3'), args: [files('dated_counts.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
@@ -23,10 +23,10 @@ test('stock-batches', find_program('python3'), args: [files('stock_batches.py'),
 
 # One sale from draft to reopening.
 test('sales', find_program('python3'), args: [files('sales.py'), meson.project_build_root()],
-  depends: [first_format, holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('invitations', find_program('python3'), args: [files('invitations.py'), meson.project_build_root()],
-  depends: [first_format, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 120)
 
 # Orders that have left memory. One test: tests/integration/shop/old_orders.py build test_one_order
 main_cases = ['test_one_order', 'test_lists']
@@ -45,20 +45,20 @@ test('sales-year', find_program('python3'), args: [files('sales_year.py'), meson
 
 # Refunds and payments weeks later. One test: tests/integration/shop/recalled_orders.py build test_leader_killed_in_the_middle
 test('recalled-orders', find_program('python3'), args: [files('recalled_orders.py'), meson.project_build_root()],
-  depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 600)
 
 test('closed-sales', find_program('python3'), args: [files('closed_sales.py'), meson.project_build_root()],
-  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 test('goodwill-refunds', find_program('python3'), args: [files('goodwill.py'), meson.project_build_root()],
-  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'main', timeout: 300)
 
 test('recall-room', find_program('python3'), args: [files('recall_room.py'), meson.project_build_root()],
-  depends: [format_7, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # The proof of a draw a month later. One test: tests/integration/shop/draw_lists.py build test_without_postgres
 test('draw-lists', find_program('python3'), args: [files('draw_lists.py'), meson.project_build_root()],
-  depends: [format_5, holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
 
 # Old rows go, and the audit stays green. One test: tests/integration/shop/retention.py build Retention.test_3_erase
 test('retention', find_program('python3'), args: [files('retention.py'), meson.project_build_root()],
@@ -91,10 +91,10 @@ test('reference-payments', find_program('python3'), args: [files('reference_paym
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
 test('fair-rules', find_program('python3'), args: [files('fair_rules.py'), meson.project_build_root()],
-  depends: [format_5, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'main', timeout: 300)
 
 test('shipment-commands', find_program('python3'), args: [files('shipment_commands.py'), meson.project_build_root()],
   depends: [holdfastd, holdfastctl], suite: 'main', timeout: 120)
 
 test('shipment-import', find_program('python3'), args: [files('shipment_import.py'), meson.project_build_root()],
-  depends: [format_8, holdfastd, holdfastctl], suite: 'main', timeout: 300)
+  depends: [holdfastd, holdfastctl], suite: 'main', timeout: 300)

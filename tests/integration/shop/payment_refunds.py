@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Refunds that begin at the payment platform, with data format 2: from the signed event to PostgreSQL.
+"""Refunds that begin at the payment platform: from the signed event to PostgreSQL.
 
 Usage: payment_refunds.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Payments as platforms report them, with data format 2: signed events, to the list of money to return, to PostgreSQL.
+"""Payments as platforms report them: signed events, to the list of money to return, to PostgreSQL.
 
 Usage: payments.py BUILD [NAME …]      Each test builds on what the earlier ones left.
 """

@@ -7,7 +7,6 @@ import concurrent.futures
 import contextlib
 
 import harness
-import first_format
 from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
@@ -82,7 +81,6 @@ def test_recalled_orders_make_room(shop):
         assert answer.status == 200, answer.body
         return answer.body
 
-    shop.cluster.ctl("cluster", "format", "raise", "--to", 8, "--confirm", 8)
     answers = shop.for_each_order(lambda order: shop.post(order, "cancel", None, f"user:{shop.owners[order]}"))
     assert {answer.code for answer in answers} == {"ORDER_NOT_CANCELLABLE"}
     refunds = shop.for_each_order(refund)
@@ -106,7 +104,6 @@ def test_waiting_for_room_fills_no_log(shop):
             return code != "QUEUE_FULL" and code
         return shop.cluster.wait("the order has had its turn", answer)
 
-    shop.cluster.ctl("cluster", "format", "raise", "--to", 9, "--confirm", 9)
     shop.time.forward(NEW_SALE_DAYS * DAY_MS)
     shop.cluster.wait("the unpaid orders have expired", lambda: shop.cluster.ctl_json("sku", "get", "A")["reserved"] == 0)
     shop.time.forget_orders()
@@ -122,7 +119,6 @@ def test_waiting_for_room_fills_no_log(shop):
 
 if __name__ == "__main__":
     require_postgres()
-    with cluster_with_postgres(BUILD, "--shards", "4", "--orders-max", str(ORDERS_MAX),
-                               holdfastd=first_format.program(BUILD, 7)) as (CLUSTER, _, URL):
+    with cluster_with_postgres(BUILD, "--shards", "4", "--orders-max", str(ORDERS_MAX)) as (CLUSTER, _, URL):
         SHOP = Shop(CLUSTER, URL)
         harness.run_tests(globals(), fixture=lambda _name: contextlib.nullcontext(SHOP))

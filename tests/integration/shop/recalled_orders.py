@@ -9,7 +9,6 @@ import time
 import unittest
 
 import harness
-import first_format
 from clients.metrics import metric
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
@@ -21,9 +20,9 @@ PATIENCE_S = 90  # on a busy machine
 
 
 class RecalledOrders(unittest.TestCase):
-    def start(self, nodes, *options, holdfastd=None):
+    def start(self, nodes, *options):
         self.cluster, self.server, self.url = self.enterContext(
-            cluster_with_postgres(BUILD, "--shards", "4", *options, nodes=nodes, holdfastd=holdfastd))
+            cluster_with_postgres(BUILD, "--shards", "4", *options, nodes=nodes))
         self.time = TimeJump(BUILD, self.cluster)
 
     def short_sale(self, units, **changes):
@@ -164,7 +163,7 @@ class RecalledOrders(unittest.TestCase):
         """A chargeback after the order has left memory, and its end after it has left once more. Its units count as sold again
         then."""
         # No restart: one process recalls the order several times.
-        self.start(1, "--idempotency-retention", "2s", holdfastd=first_format.program(BUILD, 5))
+        self.start(1, "--idempotency-retention", "2s")
         self.short_sale(100)
         order = self.order("u", quantity=2)
         order_id, amount = order["order_id"], order["amount"]
@@ -193,8 +192,6 @@ class RecalledOrders(unittest.TestCase):
             return [o["lines"][0].get("restockable") for o in (self.get(order_id), *found)]
         went_back(amount, 7)
         self.wait_until_forgotten()
-        self.assertEqual(restockable(), [None, None])
-        self.cluster.ctl("cluster", "format", "raise", "--to", "6", "--yes")
         self.assertEqual(restockable(), [2, 2])
         self.cluster.ctl("order", "refund", order_id, "--line", "A=1", "--amount", "0", "--restock")
         self.assertEqual(restockable(), [1, 1])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Payments for a replacement from a checkout that reports version 1 for every new order, as was right in release 0.4.0.
+"""The order_version of a payment for an order that was replaced, partly cancelled or handed over.
 
 Usage: replacement_payments.py BUILD [NAME …]
 """
@@ -58,24 +58,37 @@ def expect_outdated(order, *extras, goods=1000):
     assert "changed since order_version" in pay(order, *extras, goods=goods, status=422)["detail"]
 
 
+def version_of(order):
+    return http("GET", f"/v1/orders/{order}")["version"]
+
+
 def test_replacement_alone_outdates_no_checkout():
     for succeed in replace, cancel_one, hand_over:
-        order = succeed(place(VOUCHER))
+        order = succeed(place(EXPRESS))
         pay(order, DELIVERY)
         paid = http("GET", f"/v1/orders/{order}")
-        assert (paid["status"], paid["extras"], paid["extras_version"]) == ("paid", [DELIVERY], 2), paid
-    pay(replace(replace(place(VOUCHER, EXPRESS), 3)), DELIVERY)
-    pay(hand_over(set_extras(place(), VOUCHER), 2), VOUCHER, DELIVERY, goods=2000)
-    guest = place(VOUCHER)
+        assert (paid["status"], paid["extras"]) == ("paid", [DELIVERY]), paid
+    pay(replace(replace(place(EXPRESS), 3)), DELIVERY)
+    pay(hand_over(set_extras(place(), VOUCHER), 2), VOUCHER, DELIVERY, goods=2000, version=2)
+    guest = place(EXPRESS)
     member = hand_over(hand_over(guest))
     assert pay(guest, DELIVERY)["order_id"] == member
 
     checkout = {"extras": [DELIVERY], "order_version": 1}
-    assert report("by-id", replace(place(VOUCHER)), "p-id", 1490, **checkout)["outcome"] == "paid"
-    replace(place(VOUCHER, reference="R1"))
+    assert report("by-id", replace(place(EXPRESS)), "p-id", 1490, **checkout)["outcome"] == "paid"
+    replace(place(EXPRESS, reference="R1"))
     assert report("by-reference", None, "p-reference", 1490, reference="R1", **checkout)["outcome"] == "paid"
     audit()
     assert rows("SELECT count(*) FROM holdfast.outbox WHERE type = 'payment.rejected'") == ["0"]
+
+
+def test_lost_discount_needs_the_current_version():
+    for succeed in replace, cancel_one, hand_over:
+        order = succeed(place(VOUCHER))
+        expect_outdated(order, DELIVERY)
+        pay(order, DELIVERY, version=version_of(order))
+        paid = http("GET", f"/v1/orders/{order}")
+        assert (paid["status"], paid["extras"], paid["extras_version"]) == ("paid", [DELIVERY], 2), paid
 
 
 def test_discount_does_not_come_back():
@@ -90,7 +103,7 @@ def test_new_discount_needs_the_current_version():
     """The order is the same as if the shop had removed that discount."""
     order = replace(set_extras(place(), DELIVERY))
     expect_outdated(order, VOUCHER, DELIVERY)
-    pay(order, VOUCHER, DELIVERY, version=http("GET", f"/v1/orders/{order}")["version"])
+    pay(order, VOUCHER, DELIVERY, version=version_of(order))
 
 
 def test_change_by_the_shop_still_counts():

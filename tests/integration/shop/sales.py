@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A sale's life beyond its definition, with data format 2: draft, published, over, prolonged, closed, reopened; its
+"""A sale's life beyond its definition: draft, published, over, prolonged, closed, reopened; its
 history; rights that end; rehearsals; units that go to a line or are drawn.
 
 Usage: sales.py BUILD
@@ -17,10 +17,9 @@ import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import harness
-import first_format
 from clients.demo_shop import open_sale
 from clients.times import at
-from demo_cluster import BUILD, DEMO, ENVIRONMENT, ctl, demo, rows
+from demo_cluster import DEMO, ENVIRONMENT, ctl, demo, rows
 from processes import wait
 
 
@@ -37,15 +36,6 @@ def change(sale, wanted=200, **fields):
     status, body, _ = http("PATCH", f"/v1/sales/{sale}", fields, who="admin", admin=True)
     assert status == wanted, body
     return body
-
-
-def before_format_2():
-    refused = ctl("sale", "put", "early", "--offer", "thing=1", "--currency", "EUR", "--opens", "now", "--closes", "+1h",
-                  "--draft", status=4)
-    assert "format" in refused, refused
-    open_sale("early", "--offer", "thing=1")
-    assert change("early", 501, draft=True)["code"] == "UNSUPPORTED"
-    assert ctl("sale", "get", "early")["changed_by"] is None
 
 
 def drafts():
@@ -352,13 +342,6 @@ LATER = {"pending_payment_timeout_ms": 60 * 86400000, "line_hold_ms": 86400000, 
 LATER_FLAGS = ("--pending-payment-timeout=60d", "--line-hold=24h", "--buyer-exchange-until=" + UNTIL)
 
 
-def before_format_5():
-    for flag, (name, value) in zip(LATER_FLAGS, LATER.items()):
-        assert "format" in ctl("sale", "put", "early", flag, status=4)
-        assert change("early", 501, **{name: value})["code"] == "UNSUPPORTED"
-    change("early", pending_payment_timeout_ms=0, line_hold_ms=None, buyer_exchange_until=None)
-
-
 def later_options():
     def public():
         return {name: value for name, value in http("GET", "/v1/sales/later")[1].items() if name in LATER}
@@ -385,21 +368,16 @@ def later_options():
 
 
 def main():
-    with demo("--bin", first_format.folder(BUILD)):
+    with demo():
         ctl("sku", "put", "thing", "--title", "A thing")
         ctl("sku", "adjust", "thing", "+10")
-        before_format_2()
-        ctl("cluster", "format", "raise", "--to", "3", "--yes")
         drafts()
         goes_on()
         history()
         rights_end()
-        ctl("cluster", "format", "raise", "--to", "4", "--yes")
-        before_format_5()
         rehearsal()
         line()
         draw()
-        ctl("cluster", "format", "raise", "--to", "5", "--yes")
         later_options()
         verdicts = ctl("audit")
         assert all(v["ok"] for v in verdicts) if isinstance(verdicts, list) else verdicts, verdicts

@@ -8,7 +8,6 @@ import time
 from typing import Any
 
 import harness
-import first_format
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres, wait_persisted
 from holdfastctl import REFUSED, USAGE
@@ -59,8 +58,7 @@ def totals(report: dict[str, Any]) -> tuple[int, int, int]:
 
 def test_which_orders_count() -> None:
     require_postgres()
-    in_format_8 = first_format.program(BUILD, 8)
-    with cluster_with_postgres(BUILD, *RETENTION, gateway=False, holdfastd=in_format_8) as (cluster, database, url):
+    with cluster_with_postgres(BUILD, *RETENTION, gateway=False) as (cluster, database, url):
         shop = Shop(cluster)
         shop.ctl("sale", "put", "drop", "--offer", "mug=100", "--currency", "EUR", "--opens", "now", "--closes", "+2h",
                  "--rehearsal")
@@ -76,8 +74,6 @@ def test_which_orders_count() -> None:
         shop.ctl("order", "set", changed, "--note", "a later change")
         shop.ctl("order", "refund", refunded, "--line", "mug=4", "--restock")
         shop.ctl("order", "exchange", exchanged, "--line", "lid=16")
-        shop.ship(before, "--yes", status=REFUSED, says="needs data format 9")
-        shop.ctl("cluster", "format", "raise", "--to", 9, "--yes")
         shop.wait_in_memory(2)
 
         for options, says in ((("+1m", "--yes"), "in the future"), ((before,), "38 units of 3 orders paid before"),

@@ -7,9 +7,8 @@ import os
 import signal
 
 import harness  # noqa: F401
-import first_format
 from clients.demo_shop import after_adoption, open_sale
-from demo_cluster import BUILD, DEMO, ctl, demo, rows
+from demo_cluster import DEMO, ctl, demo, rows
 from processes import wait, wait_until
 
 
@@ -25,11 +24,7 @@ def brief(changes):
 
 def change_stock():
     ctl("sku", "put", "mug")
-    ctl("sku", "adjust", "mug", 10, "--reason", "before there was a ledger")
-    assert "format" in ctl("sku", "count", "mug", 10, status=4)
-    assert "data format 2" in ctl("sku", "changes", "mug", status=4)
-    assert http("/v1/skus/mug/changes")[0] == 501
-    ctl("cluster", "format", "raise", "--to", "3", "--yes")
+    ctl("sku", "adjust", "mug", 10, "--reason", "first delivery")
     ctl("sku", "adjust", "mug", 20, "--reason", "delivery")
     open_sale("s", "--offer", "mug=900,max=9")
     order = ctl("order", "place", "s", "--user", "ann", "--line", "mug=6")
@@ -53,7 +48,8 @@ def change_stock():
         201, {"sku": "mug", "counted": 25, "change": 0, "reason": ""})
 
 
-EXPECTED = [("count", 0, 29, ""), ("count", -1, 29, "shelf 3"), ("adjustment", 20, 30, "delivery")]
+EXPECTED = [("count", 0, 29, ""), ("count", -1, 29, "shelf 3"), ("adjustment", 20, 30, "delivery"),
+            ("adjustment", 10, 10, "first delivery")]
 
 
 def read_ledger():
@@ -65,10 +61,10 @@ def read_ledger():
     status, page = http("/v1/skus/mug/changes?limit=2&cursor=" + page["next_cursor"])
     assert brief(page["items"]) == EXPECTED[2:] and "next_cursor" not in page, page
     assert http("/v1/skus/none/changes")[0] == 404
-    wait("PostgreSQL has the changes", lambda: len(rows("SELECT 1 FROM holdfast.stock_changes")) >= 3, every_s=0.1)
+    wait("PostgreSQL has the changes", lambda: len(rows("SELECT 1 FROM holdfast.stock_changes")) >= 4, every_s=0.1)
     assert brief(ctl("sku", "changes", "mug")) == EXPECTED  # now all from there
     assert rows("SELECT payload ->> 'change' FROM holdfast.outbox WHERE type = 'stock.changed' ORDER BY sequence") == [
-        "20", "-1", "0"]
+        "10", "20", "-1", "0"]
     ctl("audit")
 
 
@@ -134,7 +130,7 @@ def adopt():
     last = int(rows("SELECT max(sequence) FROM holdfast.stock_changes")[0])
     said = after_adoption(last - 1, "events > 0", "SELECT count(*) FROM holdfast.stock_changes",
                           "SELECT content ->> 'change' FROM holdfast.set_aside WHERE kind = 'stock_change'")
-    assert said == ["t", "2", "0"], said
+    assert said == ["t", "3", "0"], said
 
 
 def without_postgres():
@@ -147,7 +143,7 @@ def without_postgres():
 
 
 def main():
-    with demo("--nodes", 1, "--bin", first_format.folder(BUILD)):
+    with demo("--nodes", 1):
         change_stock()
         read_ledger()
         adopt()

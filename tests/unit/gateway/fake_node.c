@@ -26,6 +26,7 @@
 #include "proto/node/arena.h"
 #include "proto/node/submit_frame.h"
 #include "proto/record/audit.h"
+#include "proto/recovery/held_back.h"
 #include "server/group/reads/views.h"
 
 struct member {
@@ -137,6 +138,17 @@ static void submit(struct link *l, struct submit_request *r)
     link_send(l, node.out, n, NULL, 0);
 }
 
+/* With FAKE_NODE_RESTORED, the cluster was restored and does not know its withheld units. The value "postgres" gives it one. */
+static void pretend_restore(Holdfast__NodeStatusResult *status)
+{
+    const char *restored = getenv("FAKE_NODE_RESTORED");
+    if (restored != NULL) {
+        status->term = HELD_BACK_TERM_MIN;
+        status->last_index = HELD_BACK_INDEX_MIN;
+        status->persister_configured = strcmp(restored, "postgres") == 0;
+    }
+}
+
 static void answer_status(const struct member *m, Holdfast__Response *response)
 {
     static Holdfast__NodeStatusResult status;
@@ -159,6 +171,7 @@ static void answer_status(const struct member *m, Holdfast__Response *response)
     status.ready = true;
     status.applied_index = m->index;
     status.format = (uint32_t)engine_format(m->engine);
+    pretend_restore(&status);
     response->body_case = HOLDFAST__RESPONSE__BODY_NODE_STATUS;
     response->node_status = &status;
     response->index = m->index;
@@ -175,31 +188,6 @@ static void add_later_field(Holdfast__Sale *s)
         m->n_unknown_fields = 1;
         m->unknown_fields = &field;
     }
-}
-
-/* A list about the SKU "older" is answered as by a release that ignores the filters of the shelf. */
-static void answer_as_older_release(const Holdfast__Request *request, Holdfast__Response *response)
-{
-    static Holdfast__Orders orders = HOLDFAST__ORDERS__INIT;
-    static Holdfast__Skus skus = HOLDFAST__SKUS__INIT;
-    static Holdfast__StockChanges changes = HOLDFAST__STOCK_CHANGES__INIT;
-    if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_ORDERS &&
-        strcmp(request->list_orders->sku, "older") == 0) {
-        orders.filtered = true;
-        response->body_case = HOLDFAST__RESPONSE__BODY_ORDERS;
-        response->orders = &orders;
-    } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_SKUS &&
-               strcmp(request->list_skus->prefix, "older") == 0) {
-        response->body_case = HOLDFAST__RESPONSE__BODY_SKUS;
-        response->skus = &skus;
-    } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES &&
-               strcmp(request->list_stock_changes->sku, "older") == 0) {
-        response->body_case = HOLDFAST__RESPONSE__BODY_STOCK_CHANGES;
-        response->stock_changes = &changes;
-    } else {
-        return;
-    }
-    response->status = HOLDFAST__STATUS__STATUS_OK;
 }
 
 static void answer(struct link *l, const struct member *m, const Holdfast__Request *request)
@@ -226,7 +214,6 @@ static void answer(struct link *l, const struct member *m, const Holdfast__Reque
         response.status == HOLDFAST__STATUS__STATUS_OK) {
         add_later_field(response.sales->items[0]);
     }
-    answer_as_older_release(request, &response);
     size_t size = holdfast__response__get_packed_size(&response);
     uint8_t *packed = arena_alloc(&node.arena, size);
     holdfast__response__pack(&response, packed);

@@ -37,5 +37,5 @@ test('gateway-reads', find_program('python3'), args: [files('test_reads.py'), ho
 test('gateway-authors', find_program('python3'), args: [files('test_authors.py'), holdfast_gateway, fake_node], suite: 'unit', timeout: 120)
 test('gateway-later_sale', find_program('python3'), args: [files('test_later_sale.py'), holdfast_gateway, fake_node, holdfastctl],
   suite: 'unit', timeout: 120)
-test('gateway-older_nodes', find_program('python3'), args: [files('test_older_nodes.py'), holdfast_gateway, fake_node],
+test('gateway-unknown_withheld', find_program('python3'), args: [files('test_unknown_withheld.py'), holdfast_gateway, fake_node],
   suite: 'unit', timeout: 120)

@@ -238,7 +238,6 @@ static void test_a_node_that_is_behind_is_not_believed(void **state)
     (void)state;
     assert_int_equal(press_with_copy(time_ms, time_ms + 999), RESULT_SALE_NOT_OPEN);
     assert_int_equal(press_with_copy(time_ms, time_ms + 1000), PASSED_ON);
-    assert_int_equal(press_with_copy(time_ms, 0), PASSED_ON); /* an older node tells no clock */
 }
 
 /* Only the time of the state tells that the sale has begun or is over: a clock can be ahead. */
