@@ -13,23 +13,22 @@
 #include "base/text.h"
 #include "proto/record/order_view.h"
 
-/* `migration` is the one that added the column. */
 /* clang-format off */
 #define ORDER_FIELDS(FIELD) \
-    /*    id               name             kind     migration */ \
-    FIELD(REFERENCE,       reference,       TEXT,    18) \
-    FIELD(FROM_LINE,       from_line,       BOOLEAN, 18) \
-    FIELD(REHEARSAL,       rehearsal,       BOOLEAN, 18) \
-    FIELD(REPLACES,        replaces,        ORDER,   18) \
-    FIELD(REPLACED_BY,     replaced_by,     ORDER,   18) \
-    FIELD(NOTE,            note,            TEXT,    30) \
-    FIELD(EXTRAS,          extras,          EXTRAS,  32) \
-    FIELD(PAID_WITH,       paid_with,       ORDER,   32) \
-    FIELD(PAYMENT_PENDING, payment_pending, FLAG,    32) \
-    FIELD(EXTRAS_VERSION,  extras_version,  NUMBER,  33) \
-    FIELD(EXCHANGES_CLOSED, exchanges_closed, FLAG,  33) \
-    FIELD(GOODWILL_AMOUNT, goodwill_amount, NUMBER,  36) \
-    FIELD(STRIKE_ID,       strike_id,       NUMBER,  36)
+    /*    id               name             kind */ \
+    FIELD(REFERENCE,       reference,       TEXT) \
+    FIELD(FROM_LINE,       from_line,       BOOLEAN) \
+    FIELD(REHEARSAL,       rehearsal,       BOOLEAN) \
+    FIELD(REPLACES,        replaces,        ORDER) \
+    FIELD(REPLACED_BY,     replaced_by,     ORDER) \
+    FIELD(NOTE,            note,            TEXT) \
+    FIELD(EXTRAS,          extras,          EXTRAS) \
+    FIELD(PAID_WITH,       paid_with,       ORDER) \
+    FIELD(PAYMENT_PENDING, payment_pending, FLAG) \
+    FIELD(EXTRAS_VERSION,  extras_version,  NUMBER) \
+    FIELD(EXCHANGES_CLOSED, exchanges_closed, FLAG) \
+    FIELD(GOODWILL_AMOUNT, goodwill_amount, NUMBER) \
+    FIELD(STRIKE_ID,       strike_id,       NUMBER)
 /* clang-format on */
 
 enum order_field_kind {
@@ -41,7 +40,7 @@ enum order_field_kind {
     ORDER_KIND_NUMBER,  /* uint64_t; the column is a bigint */
 };
 
-#define ORDER_FIELD_ID(ID, name, kind, migration) ORDER_FIELD_##ID,
+#define ORDER_FIELD_ID(ID, name, kind) ORDER_FIELD_##ID,
 enum order_field { ORDER_FIELDS(ORDER_FIELD_ID) ORDER_FIELD_COUNT };
 #undef ORDER_FIELD_ID
 _Static_assert(ORDER_FIELD_COUNT <= 32, "a set of fields is a uint32_t");
@@ -49,7 +48,6 @@ _Static_assert(ORDER_FIELD_COUNT <= 32, "a set of fields is a uint32_t");
 struct order_field_rule {
     const char *name;
     enum order_field_kind kind;
-    uint32_t migration;
     size_t view_at; /* the offset in struct order_view */
 };
 extern const struct order_field_rule order_field_rules[ORDER_FIELD_COUNT];
@@ -62,9 +60,6 @@ static inline bool order_fields_have(uint32_t fields, int field)
 
 /* The fields that have a value in this order. */
 uint32_t order_fields_set_in(const struct order_view *o);
-
-/* The fields whose columns a database has after this migration. */
-uint32_t order_fields_up_to(uint32_t migration);
 
 /* Appends ", PREFIXname" for each of the fields. */
 void order_fields_append_names(struct text *sql, uint32_t fields, const char *prefix);

@@ -198,13 +198,13 @@ static int64_t goods_amount(const void *message)
     return record_goods_amount(message);
 }
 
-#define ORDER(json, member, how)            RECORD_FIELD(struct order_view, Holdfast__Order, json, member, how)
-#define OPTIONAL(ID, name, kind, migration) {OPTIONAL_##kind(name)},
-#define OPTIONAL_FLAG(name)                 ORDER(#name, name, SHOW_FILLED)
-#define OPTIONAL_BOOLEAN(name)              ORDER(#name, name, SHOW_FILLED)
-#define OPTIONAL_TEXT(name)                 ORDER(#name, name, SHOW_FILLED)
-#define OPTIONAL_NUMBER(name)               ORDER(#name, name, SHOW_FILLED)
-#define OPTIONAL_ORDER(name)                ORDER(#name, name, SHOW_ORDER | SHOW_FILLED)
+#define ORDER(json, member, how) RECORD_FIELD(struct order_view, Holdfast__Order, json, member, how)
+#define OPTIONAL(ID, name, kind) {OPTIONAL_##kind(name)},
+#define OPTIONAL_FLAG(name)      ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_BOOLEAN(name)   ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_TEXT(name)      ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_NUMBER(name)    ORDER(#name, name, SHOW_FILLED)
+#define OPTIONAL_ORDER(name)     ORDER(#name, name, SHOW_ORDER | SHOW_FILLED)
 #define OPTIONAL_EXTRAS(name)                                                                      \
     RECORD_FIELD_LIST(struct order_view, Holdfast__Order, #name, name.items, name.count, name,     \
                       record_extra),                                                               \

@@ -43,7 +43,6 @@ struct persist_driver {
     struct feed feeds[SERVERS_MAX];
     size_t count;                /* of persisters; 0 until started */
     bool leading, told;          /* told: the persisters know that we lead */
-    bool keeps;                  /* and that the engine keeps events that were acknowledged */
     const struct engine *engine; /* of the last step; valid while leading and told */
     uint64_t term;
     uint32_t shards;
@@ -232,15 +231,15 @@ static void lead_persister(const struct persist_driver *d, const struct engine *
         uint64_t acked = engine_events_acked(e, i);
         floors[i] = d->count > 1 && acked + 1 < first ? acked + 1 : first;
     }
-    persister_lead(d->persisters[server], d->term, floors, d->keeps);
+    persister_lead(d->persisters[server], d->term, floors);
 }
 
 /* Whether the engine believes no more than the server has. Looked at when writing begins, now and then, and when events
  * are to be passed over. */
 static bool is_believed(struct persist_driver *d, const struct engine *e, struct feed *feed)
 {
-    if (!d->keeps || (!feed->look && feed->want >= engine_events_first(e))) {
-        return true; /* without keeping, the persister refuses such a server */
+    if (!feed->look && feed->want >= engine_events_first(e)) {
+        return true;
     }
     /* A shard may seem to lack something on the server that it has left: another one may say that it lies there. */
     bool settled = d->count == 1 || d->now_ms >= d->moved_ms + PERSIST_SETTLE_MS;
@@ -363,11 +362,9 @@ void persist_driver_step(struct persist_driver *d, struct engine *e, uint64_t no
         return;
     }
     d->engine = e;
-    bool keeps = engine_format(e) >= 3;
-    if (!d->told || d->keeps != keeps) {
+    if (!d->told) {
         set_ceiling(d, e);
         d->told = true;
-        d->keeps = keeps;
         for (size_t i = 0; i < d->count; i++) {
             lead_persister(d, e, i);
         }

@@ -143,7 +143,7 @@ static int start_feed(struct roll *roll, size_t server)
         floors[shard] = database->watermarks[shard] + 1;
     }
     feed->next = engine_events_first(e); /* the database has the earlier ones */
-    persister_lead(feed->persister, database->term > 0 ? database->term : 1, floors, true);
+    persister_lead(feed->persister, database->term > 0 ? database->term : 1, floors);
     return 0;
 }
 

@@ -215,7 +215,7 @@ int main(int argc, char **argv)
                                       .connect_backoff_max_ms = 5000};
     struct persister_callbacks callbacks = {want, acked};
     CHECK(persister_create(&config, &callbacks, &b, &b.persister) == 0);
-    persister_lead(b.persister, 1, (const uint64_t[SHARDS_MAX]){0}, false);
+    persister_lead(b.persister, 1, (const uint64_t[SHARDS_MAX]){0});
     uv_run(&loop, UV_RUN_DEFAULT);
     CHECK(uv_loop_close(&loop) == 0);
     PQfinish(other);

@@ -48,7 +48,7 @@ void node_offer(struct node *n)
 static void want(void *ctx, uint64_t sequence)
 {
     struct node *n = ctx;
-    expect(sequence > n->acked, "wants what was acknowledged, and the engine has dropped");
+    expect(sequence > n->dropped, "wants what the engine has dropped");
     expect(sequence <= n->source->count + 1, "wants an event of the future");
     n->wants++;
     n->next = sequence;
@@ -65,8 +65,19 @@ static void acked(void *ctx, const struct command_ack *acks, size_t count)
                "shards are acknowledged up to different events");
     }
     expect(acks[0].sequence <= n->available, "an event is acknowledged that was not offered");
-    expect(acks[0].sequence >= n->acked, "less is acknowledged than before");
-    n->acked = acks[0].sequence;
+    expect(acks[0].sequence >= n->reported, "less is acknowledged than before");
+    n->reported = acks[0].sequence;
+    n->acked = n->reported > n->acked ? n->reported : n->acked;
+}
+
+/* A new connection compares the events that the engine has kept, and acknowledges them again. */
+static void opened(void *ctx, const uint64_t *watermarks)
+{
+    struct node *n = ctx;
+    for (size_t i = 0; i < SHARDS; i++) {
+        expect(watermarks[i] >= n->acked, "the database lacks what was acknowledged");
+    }
+    n->reported = n->dropped;
 }
 
 static void gone(void *ctx)
@@ -108,7 +119,7 @@ void node_create(struct node *n, const struct event_source *source, const char *
                                       .connect_backoff_min_ms = 5,
                                       .connect_backoff_max_ms = 100};
     memcpy(config.cluster_id, cluster, sizeof cluster);
-    struct persister_callbacks callbacks = {want, acked};
+    struct persister_callbacks callbacks = {want, acked, opened};
     assert_int_equal(persister_create(&config, &callbacks, n, &n->persister), 0);
     *find_guest(NULL) = (struct guest){.persister = n->persister, .node = n};
 }
@@ -116,11 +127,12 @@ void node_create(struct node *n, const struct event_source *source, const char *
 void node_lead(struct node *n, uint64_t term)
 {
     n->next = 0;
+    n->dropped = n->acked;
     uint64_t floors[SHARDS];
     for (int i = 0; i < SHARDS; i++) {
         floors[i] = n->acked + 1;
     }
-    persister_lead(n->persister, term, floors, false);
+    persister_lead(n->persister, term, floors);
 }
 
 void run_until(bool (*condition)(void *), void (*disturb)(void *), void *ctx)

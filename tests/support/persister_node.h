@@ -33,6 +33,8 @@ struct node {
     struct persister *persister;
     const struct event_source *source;
     uint64_t next, acked, available, goal;
+    uint64_t dropped;  /* up to here, events were acknowledged before this lead, and are gone */
+    uint64_t reported; /* the last acknowledgement of this connection */
     uint64_t wants, offered;
     bool gone;
 };

@@ -13,14 +13,11 @@ struct persister {
     struct persister_callbacks callbacks;
     void *ctx;
     uint32_t shards;
-    bool is_only;         /* no other server has shards */
-    bool keeps;           /* as persister_lead was told */
     uint64_t *watermarks; /* of each shard when the stream was opened, or SHARD_ELSEWHERE */
     struct worker *worker;
     struct persister_thread *thread;
     uint64_t stream;        /* as last heard of; 0: not ready for offers */
     uint64_t next_sequence; /* of the next offer */
-    uint64_t needed;        /* events before this one are there, and may be passed over */
     struct command_ack *acks;
     bool destroying;
     void (*done)(void *ctx);
@@ -79,7 +76,6 @@ static void take_news(void *ctx)
     p->stream = news.stream;
     if (news.opened) {
         p->next_sequence = news.wanted;
-        p->needed = news.needed;
     }
     if (news.opened && p->callbacks.opened != NULL) {
         p->callbacks.opened(p->ctx, p->watermarks);
@@ -105,7 +101,6 @@ int persister_create(const struct persister_config *config,
     p->callbacks = *callbacks;
     p->ctx = ctx;
     p->shards = config->shards;
-    p->is_only = config->place == PERSISTER_ONLY;
     p->acks = calloc(PERSIST_ACKS_MAX, sizeof *p->acks);
     p->watermarks = calloc(config->shards, sizeof *p->watermarks);
     if (p->acks == NULL || p->watermarks == NULL) {
@@ -130,13 +125,12 @@ err_after_acks:
     return -1;
 }
 
-void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors, bool keeps)
+void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors)
 {
     CHECK(!p->destroying);
     CHECK(term > 0);
     p->stream = 0;
-    p->keeps = keeps;
-    worker_lead(p->worker, term, floors, keeps);
+    worker_lead(p->worker, term, floors);
 }
 
 void persister_follow(struct persister *p)
@@ -162,8 +156,7 @@ size_t persister_offer(struct persister *p, const struct event_view *events, siz
         return 0;
     }
     uint64_t first = events[0].sequence;
-    CHECK(first == p->next_sequence ||
-          (first > p->next_sequence && (first <= p->needed || !p->is_only || p->keeps)));
+    CHECK(first >= p->next_sequence);
     size_t taken = worker_offer(p->worker, p->stream, events, count);
     p->next_sequence = first + taken;
     return taken;

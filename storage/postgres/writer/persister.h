@@ -85,10 +85,9 @@ int persister_create(const struct persister_config *config,
                      const struct persister_callbacks *callbacks, void *ctx, struct persister **p);
 
 /* This node leads from now on in this term. floors: for each shard, the sequence before which PostgreSQL must have all
- * of its events, for nobody else has them; lent until return. keeps: the engine keeps events that were acknowledged,
- * and the caller looks, when writing begins, whether some are to be written again. Else the persister refuses a database
- * that lacks what it has acknowledged since. */
-void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors, bool keeps);
+ * of its events, for nobody else has them; lent until return. The engine keeps events that were acknowledged, so the
+ * caller checks, when writing begins, whether some are to be written again. */
+void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors);
 /* No leader of this cluster has offered a later event than this one to any server. A database that has one is refused when
  * writing begins: it holds another history under the same cluster id. */
 void persister_set_ceiling(struct persister *p, uint64_t sequence);

@@ -41,7 +41,6 @@ struct worker {
         bool stopping;
         uint64_t term;
         uint64_t *floors;  /* for each shard, all before it must be there */
-        bool keeps;        /* the engine still has what was acknowledged since */
         bool lost;         /* worker_note_loss was called since the thread last looked */
         uint64_t answered; /* the last question that worker_answer has answered */
         bool is_own;       /* that answer */
@@ -66,7 +65,7 @@ struct worker {
     uint64_t generation;
     uint64_t *floors;
     uint64_t term;
-    bool leading, keeps;
+    bool leading;
     size_t
         window_max; /* events; shrinks when transactions fail, so that a slow server gets through */
     struct pace pace;
@@ -88,14 +87,12 @@ struct worker {
 
 /* ---- for the loop's thread ---- */
 
-static void give_order(struct worker *w, bool leading, uint64_t term, const uint64_t *floors,
-                       bool keeps)
+static void give_order(struct worker *w, bool leading, uint64_t term, const uint64_t *floors)
 {
     pthread_mutex_lock(&w->mutex);
     w->shared.generation++;
     w->shared.status.leading = leading;
     w->shared.term = term;
-    w->shared.keeps = keeps;
     if (floors != NULL) {
         memcpy(w->shared.floors, floors, w->config.shards * sizeof *floors);
     }
@@ -107,14 +104,14 @@ static void give_order(struct worker *w, bool leading, uint64_t term, const uint
     persister_thread_wake(w->thread);
 }
 
-void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors, bool keeps)
+void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors)
 {
-    give_order(w, true, term, floors, keeps);
+    give_order(w, true, term, floors);
 }
 
 void worker_follow(struct worker *w)
 {
-    give_order(w, false, 0, NULL, false);
+    give_order(w, false, 0, NULL);
 }
 
 void worker_set_ceiling(struct worker *w, uint64_t sequence)
@@ -261,7 +258,6 @@ static bool take_order(struct worker *w, uint64_t now_ms)
     w->shared.lost = false;
     if (changed) {
         w->term = w->shared.term;
-        w->keeps = w->shared.keeps;
         memcpy(w->floors, w->shared.floors, w->config.shards * sizeof *w->floors);
         w->shared.status.error[0] = '\0';
     }
@@ -290,16 +286,6 @@ static void publish_creating(struct worker *w)
     snprintf(w->shared.status.error, sizeof w->shared.status.error,
              "creating the tables of %u shards: this can take a minute", w->config.shards);
     pthread_mutex_unlock(&w->mutex);
-}
-
-/* All events of its shards before this sequence are acknowledged, or are about to be, and then gone from the engine. */
-static void raise_floors(struct worker *w, uint64_t sequence)
-{
-    for (uint32_t i = 0; i < w->config.shards && !w->keeps; i++) {
-        if (stream_holds(&w->stream, i) && w->floors[i] < sequence) {
-            w->floors[i] = sequence;
-        }
-    }
 }
 
 static bool exceeds_ceiling(const struct worker *w, uint64_t sequence)
@@ -371,14 +357,12 @@ static void publish_open(struct worker *w)
         w->shared.news.stream = w->shared.streams;
         w->shared.news.opened = true;
         w->shared.news.wanted = wanted;
-        w->shared.news.needed = needed;
         w->shared.news.acked = persisted; /* perhaps the last stream's acknowledgement was lost */
     }
     pthread_mutex_unlock(&w->mutex);
     w->creating = w->start_failed = false;
     w->whole_end = persisted;
     pace_init(&w->pace, w->config.shards, shards);
-    raise_floors(w, wanted);
     log_info("persister: writing to PostgreSQL (%s) term=%" PRIu64 " sequence=%" PRIu64
              " shards=%u",
              w->shared.status.url, w->term, wanted, shards);
@@ -393,9 +377,6 @@ static void publish_open(struct worker *w)
 static void publish_persisted(struct worker *w, const struct window *window)
 {
     FAILPOINT("persister/before-told", "events are in PostgreSQL, the loop does not know");
-    if (window->whole) {
-        raise_floors(w, window->last_sequence + 1);
-    }
     w->ahead = false;
     pthread_mutex_lock(&w->mutex);
     w->shared.status.persisted_sequence = window->last_sequence;

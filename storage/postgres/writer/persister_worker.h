@@ -48,7 +48,6 @@ struct worker_news {
     bool opened;       /* it is new: wanted says where it begins */
     bool room;         /* an offer had found none, now there is */
     uint64_t wanted;   /* 0: no shard lies there */
-    uint64_t needed;   /* what is offered begins here at the latest: before it PostgreSQL has all */
     uint64_t acked;    /* all shards that lie there, up to this sequence; 0: nothing new */
     uint64_t question; /* not 0: a new stream waits for worker_answer about the witness */
     struct persister_witness witness;
@@ -60,7 +59,7 @@ struct worker *worker_create(const struct persister_config *config,
                              struct persister_thread *thread);
 /* When its thread, if it was started, is done. */
 void worker_destroy(struct worker *w);
-void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors, bool keeps);
+void worker_lead(struct worker *w, uint64_t term, const uint64_t *floors);
 void worker_follow(struct worker *w);
 void worker_set_ceiling(struct worker *w, uint64_t sequence);
 void worker_answer(struct worker *w, uint64_t question, bool is_own);

@@ -306,7 +306,7 @@ class Batches(Case):
             {self.refunded(1, 10)} SELECT pg_stat_get_xact_function_calls('holdfast.write_refunds'::regproc)"""), ["1"])
 
     def test_same_rows_as_with_single_calls(self):
-        """Nodes of earlier releases call a function for each order."""
+        """With very many shards, nodes call a function for each order."""
         single = """SELECT holdfast.put_refund(1, 1, 0, '{0,1}'), holdfast.put_details(2, 2, 1798761600123, '', 0),
             holdfast.put_details(3, 3, 7, 'new', 8), holdfast.put_texts(3, 3, '{note}', ''),
             holdfast.put_refund(3, 3, 50, '{2,0}'),

@@ -36,11 +36,10 @@ int persister_create(const struct persister_config *config,
     return 0;
 }
 
-void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors, bool keeps)
+void persister_lead(struct persister *p, uint64_t term, const uint64_t *floors)
 {
     (void)p;
     (void)floors;
-    (void)keeps;
     played[0].term = term;
 }
 

@@ -62,7 +62,8 @@ static void judge_schema(struct checkup *c, PGconn *connection, const char *url)
         may[0] == 't'
             ? "holdfastctl migrate up; for a new cluster, cluster init applies the migrations"
             : "holdfastctl migrate up with a role that is allowed to create a schema",
-        "%zu of %zu migrations are missing%s", missing, migrations_count,
+        "%zu of %zu migrations are missing%s; events wait in memory until they are applied",
+        missing, migrations_count,
         may[0] == 't' ? "" : ", and this role is not allowed to apply them");
 }
 
