@@ -108,7 +108,8 @@ def test_a_rollback_is_noticed():
             forget_last_migration(server, url)
             only.start()
             only.process.wait_for("the cluster is on hold")
-            cluster.ctl("order", "place", "launch", "--user", "eve", "--line", "thing", status=None, says="has not resumed selling")
+            cluster.ctl("order", "place", "launch", "--user", "eve", "--line", "thing", status=None,
+                        says="has not resumed selling")
 
 
 if __name__ == "__main__":
