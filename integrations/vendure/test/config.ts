@@ -1,6 +1,6 @@
 // The configuration of the tests' Vendure, and its payment platform.
 import * as vendure from "@vendure/core"
-import { StripePlugin } from "@vendure/payments-plugin/package/stripe/index.js"
+import { StripePlugin } from "@vendure-community/stripe-plugin"
 import { setTimeout as sleep } from "node:timers/promises"
 import { HoldfastPlugin } from "../src/index.js"
 import type { Options } from "../src/options.js"

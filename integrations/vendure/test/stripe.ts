@@ -1,5 +1,5 @@
 // A stand-in for the part of Stripe that Vendure's Stripe plug-in uses: PaymentIntents, refunds and one signed event.
-import { StripeService } from "@vendure/payments-plugin/package/stripe/stripe.service.js"
+import { StripeService } from "@vendure-community/stripe-plugin/lib/stripe.service.js"
 import { once } from "node:events"
 import http from "node:http"
 import type { AddressInfo } from "node:net"
@@ -59,8 +59,7 @@ export async function startStripe(): Promise<http.Server> {
 export async function announcePayment(vendureUrl: string, { id, amount, metadata }: Intent): Promise<number> {
     const object = { id, amount_received: amount, metadata }
     const payload = JSON.stringify({ type: "payment_intent.succeeded", data: { object } })
-    const { webhooks } = new Stripe("unused", { apiVersion: "2023-08-16" })
-    const signature = webhooks.generateTestHeaderString({ payload, secret: SECRET })
+    const signature = Stripe.webhooks.generateTestHeaderString({ payload, secret: SECRET })
     const response = await fetch(`${vendureUrl}/payments/stripe`, {
         method: "POST", body: payload, headers: { "content-type": "application/json", "stripe-signature": signature },
     })
