@@ -130,6 +130,7 @@ test("weaker modes still verify fully, and a refusal names this difference from 
             [withoutTls(`sslmode=${mode}`), difference],
         ])
     }
+    await assertOutcomes([[at("sslmode=prefer&uselibpqcompat=true"), /^wrong: .*Unlike libpq/]])
     await assertOutcomes([[at(""), /^wrong: .*Unlike libpq.*sslmode=require and uselibpqcompat=true/, { PGSSLMODE: "require" }]])
 })
 
@@ -143,25 +144,34 @@ test("with uselibpqcompat, require and verify-ca have libpq's meaning", () => as
     [withoutTls("sslmode=require&uselibpqcompat=true"), /^wrong: The server does not support SSL/],
 ]))
 
-test("a URL with TLS parameters accepts and rejects the same servers as in release 0.6.0", async () => {
-    const modes = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full", "no-verify", "misspelt"]
-        .map(mode => `sslmode=${mode}`).concat("ssl=true", "ssl=0", "ssl=no-verify")
+test("a URL with TLS parameters accepts and rejects the same servers as the library pg", async () => {
+    const modes = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"].map(mode => `sslmode=${mode}`).concat("ssl=true")
     const queries = modes.flatMap(mode => ["", `&sslrootcert=${CA}`, `&sslrootcert=${OTHER_CA}`].map(root => mode + root))
         .concat(`sslrootcert=${CA}`, `sslrootcert=${OTHER_CA}`)
-        .flatMap(query => [query, `${query}&uselibpqcompat=true`])
+        .flatMap(query => query.includes("prefer") ? [query] : [query, `${query}&uselibpqcompat=true`])
     const seen = new Set<string>()
     for (const url of queries.flatMap(query => [at(query, "either"), at(query, "either", "127.0.0.2"), withoutTls(query)])) {
-        // That release gave the URL to version 8 of pg.
-        const before = await Promise.resolve().then(async () => {
+        const expected = await Promise.resolve().then(async () => {
             const client = new pg.Client(url).on("error", () => undefined)
             await client.connect()
             return transportOf(client)
         }).catch(() => "wrong")
         const now = await outcomeOf(url, MISTRUSTING)
-        assert.equal(/^\w+/.exec(now)?.[0], before, `${url}\n${now}`)
-        seen.add(before)
+        assert.equal(/^\w+/.exec(now)?.[0], expected, `${url}\n${now}`)
+        seen.add(expected)
     }
     assert.deepEqual([...seen].sort(), ["plain", "tls", "wrong"])
+})
+
+test("a request for TLS that libpq does not know is refused with the alternative", () => {
+    for (const mode of ["no-verify", "verify_full"]) {
+        const advice = /values for sslmode or PGSSLMODE: disable, .*sslmode=require and uselibpqcompat=true/
+        assert.throws(() => parsePostgresUrl(at(`sslmode=${mode}`), {}), advice)
+        assert.throws(() => parsePostgresUrl(at(""), { PGSSLMODE: mode }), advice)
+    }
+    for (const value of ["0", "1", "false", "no-verify"]) {
+        assert.throws(() => parsePostgresUrl(at(`ssl=${value}`), {}), /sslmode instead of ssl/)
+    }
 })
 
 test("a client certificate comes from the URL, the variables or the home folder", () => {
@@ -190,6 +200,7 @@ test("a password comes from the URL, a variable or a password file", async () =>
         [asks, /^tls ok/, { PGPASSFILE: `${dir}/several` }],
         [asks, /^tls ok/, TRUSTING],
         [asks, /^wrong: The server asks for a password.*no such file/],
+        [`${asks}passfile=${dir}/absent`, /^wrong: The server asks for a password.*no such file.*absent/, TRUSTING],
         [`${asks}passfile=${passfile("public", PASSWORD, 0o640)}`, /^wrong: .*mode 0600/],
         [`${asks}sslmode=require`, /^wrong: password authentication failed for user "secretive"\.$/,
             { ...TRUSTING, PGPASSWORD: "x" }],
@@ -205,7 +216,6 @@ test("parameters without effect are named, and the others reach the server", asy
         [at("channel_binding=require&dbname=other&target_session_attrs=standby"),
             /^tls warning: .*ignores dbname, channel_binding, PGSSLCRL, this value of target_session_attrs\.$/,
             { PGSSLCRL: "crl" }],
-        [at(""), /^tls warning: .*not verified.*ignores this value of sslmode\.$/, { PGSSLMODE: "verify_full" }],
         [`${withoutTls("sslmode=disable")}\n`, /^plain ok/],
         [`postgresql://nobody@/postgres?port=${plain.port}`, /^wrong: .*connects to localhost if the URL has no host/],
     ])

@@ -17,7 +17,7 @@ async function lookUp(file: string, { host, port }: Server, { all }: PostgresUrl
         if (!status.isFile() || status.mode & GROUP_AND_OTHERS) throw new Error(`${file} must be a file with the mode 0600`)
         const connection = { host, port, database: all.dbname, user: all.user }
         const entries = (await handle.readFile("utf8")).split(/\r?\n/).map(line => pgpass.parseLine(line))
-        // Release 0.6.0 used the last matching line, as pg does. libpq and pgpass.getPassword use the first.
+        // The last matching line counts, as in pg. libpq and pgpass.getPassword use the first.
         const match = entries.findLast(entry => entry && pgpass.isValidEntry(entry) && pgpass.match(connection, entry))
         if (!match) throw new Error(`${file} has no line for this server, database and user`)
         return match.password
@@ -28,17 +28,14 @@ async function lookUp(file: string, { host, port }: Server, { all }: PostgresUrl
 
 export async function passwordFor(server: Server, url: PostgresUrl, environment: Parameters): Promise<string> {
     if (url.all.password) return url.all.password
-    // Release 0.6.0 ignored passfile, so the default file is still searched after it.
-    const files = [url.given.passfile, environment.PGPASSFILE || path.join(environment.HOME ?? ".", ".pgpass")]
+    const file = url.all.passfile ?? path.join(environment.HOME ?? ".", ".pgpass")
     const hosts = server.host === DEFAULT_SOCKET_FOLDER ? [server.host, "localhost"] : [server.host]
     let firstError
-    for (const file of files.filter(name => name !== undefined)) {
-        for (const host of hosts) {
-            try {
-                return await lookUp(file, { ...server, host }, url)
-            } catch (error) {
-                firstError ??= error
-            }
+    for (const host of hosts) {
+        try {
+            return await lookUp(file, { ...server, host }, url)
+        } catch (error) {
+            firstError ??= error
         }
     }
     throw new PostgresRefusal(`The server asks for a password. Set passfile, or correct that file: ${messageOf(firstError)}`)

@@ -1,9 +1,8 @@
 /**
  * Decides how a connection is encrypted, and what is verified.
  *
- * The modes are libpq's, with one exception. Release 0.6.0 treated every request for TLS as verify-full, as pg does. An
- * installation that relies on this must not lose it, and a private authority cannot be told from an attacker. The weaker
- * meanings of require and verify-ca therefore need pg's parameter uselibpqcompat=true.
+ * The modes are libpq's, with one exception: every request for TLS means verify-full, as in pg. The weaker meanings of require
+ * and verify-ca need pg's parameter uselibpqcompat=true.
  */
 import { existsSync, readFileSync } from "node:fs"
 import path from "node:path"
@@ -12,7 +11,7 @@ import { messageOf } from "../errors.js"
 import { PostgresRefusal } from "./refusal.js"
 import type { Parameters, PostgresUrl, Server } from "./url.js"
 
-type Mode = "disable" | "allow" | "prefer" | "no-verify" | "require" | "verify-ca" | "verify-full"
+type Mode = "disable" | "allow" | "prefer" | "require" | "verify-ca" | "verify-full"
 type Verification = keyof typeof DESCRIPTIONS
 
 /** One way to connect to a server. */
@@ -44,24 +43,18 @@ const FILE_PARAMETERS = Object.keys(DEFAULT_FILES)
 const UNTRUSTED = ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", "SELF_SIGNED_CERT_IN_CHAIN", "DEPTH_ZERO_SELF_SIGNED_CERT",
     "UNABLE_TO_GET_ISSUER_CERT", "UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "CERT_SIGNATURE_FAILURE"]
 
-/** The URL decides before PGSSLMODE does. `no-verify` and `ssl` are pg's own. */
+/** The URL decides before PGSSLMODE does. */
 function modeOf({ given, all }: PostgresUrl): Mode {
-    const { sslmode, ssl } = given
-    const isCompatible = given.uselibpqcompat === "true"
+    const { sslmode } = given
     if (sslmode === "disable") return sslmode
     if (given.sslrootcert === "system") return "verify-full"
-    if (isCompatible && (sslmode === "require" || sslmode === "verify-ca")) return sslmode
-    if (sslmode === (isCompatible ? "prefer" : "no-verify")) return "no-verify"
-    if (sslmode || FILE_PARAMETERS.some(name => given[name])) return "verify-full"
-    if (ssl === "0" || ssl === "false") return "disable"
-    if (ssl === "no-verify") return ssl
-    if (ssl || given.sslnegotiation === "direct") return "verify-full"
-    if (all.sslmode === "disable" || all.sslmode === "allow" || all.sslmode === "no-verify") return all.sslmode
-    return ["prefer", "require", "verify-ca", "verify-full"].includes(all.sslmode ?? "") ? "verify-full" : "prefer"
+    if (given.uselibpqcompat === "true" && (sslmode === "require" || sslmode === "verify-ca")) return sslmode
+    if (sslmode || given.ssl || given.sslnegotiation === "direct" || FILE_PARAMETERS.some(name => given[name])) return "verify-full"
+    if (all.sslmode === "disable" || all.sslmode === "allow") return all.sslmode
+    return all.sslmode ? "verify-full" : "prefer"
 }
 
 function verificationOf(mode: Mode, { sslrootcert }: Parameters): Verification {
-    if (mode === "no-verify") return "none"
     if (mode === "verify-full" || sslrootcert === "system") return "full"
     return mode === "verify-ca" || sslrootcert ? "authority" : "none"
 }
@@ -111,7 +104,7 @@ export function transportsTo(server: Server, url: PostgresUrl, environment: Para
     if (mode === "disable") return [PLAIN]
     if (mode === "allow") return [OPTIONAL_PLAIN, optionalTls]
     if (mode === "prefer") return [optionalTls, OPTIONAL_PLAIN]
-    // Release 0.6.0 read only the files in the URL. Other files, which may be meant for another server, must not stop it.
+    // Files that the URL does not name may be meant for another server, so they must not prevent the connection.
     const implicit = FILE_PARAMETERS.filter(name => !url.given[name]).flatMap(name => parameters[name] ?? [])
     if (implicit.length === 0 || mode === "verify-ca" && !url.given.sslrootcert) return [tls]
     const warning = `The connection works only without ${implicit.join(" and ")}, which libpq would use. `

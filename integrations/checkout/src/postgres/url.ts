@@ -19,7 +19,7 @@ export interface PostgresUrl {
     given: Parameters
     /** The same, completed by the environment. */
     all: Parameters & { user: string, dbname: string }
-    /** The parameters and variables that have no effect. They are not refused, because release 0.6.0 ignored them too. */
+    /** The parameters and variables that have no effect. They cause a warning. */
     ignored: string[]
 }
 
@@ -45,8 +45,9 @@ const IGNORED_VARIABLES = ["PGHOSTADDR", "PGSERVICE", "PGLOADBALANCEHOSTS", "PGR
 /** The parameters of which only some values have an effect. The service cannot work with a read-only server. */
 const SUPPORTED_VALUES = {
     target_session_attrs: /^(any|read-write|primary)$/, connect_timeout: /^[1-9]\d{0,3}$/,
-    sslmode: /^(disable|allow|prefer|require|verify-ca|verify-full|no-verify)$/,
 }
+
+const SSL_MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]
 
 const URL_PARTS = /^(?<start>postgres(?:ql)?:\/\/(?:[^/?#]*@)?)(?<hosts>[^/?#]*)(?<path>[^?#]*)(?<query>\?[^#]*)?/
 const HOST_AND_PORT = /^(?:\[(?<ipv6>.+)\]|(?<name>[^:]*))(?::(?<port>.*))?$/
@@ -65,7 +66,7 @@ function parseUrl({ start = "", hosts = "", path = "", query = "" }: Parameters)
         host: addresses.map(({ ipv6, name }) => decodeURIComponent(ipv6 ?? name ?? "")).join(),
         port: ports.some(port => port) ? ports.join() : undefined,
     }
-    // Release 0.6.0 ignored dbname in the query. Applying it could move an installation to an empty database.
+    // As in pg, dbname in the query has no effect. Applying it could move an installation to an empty database.
     const { dbname, ...fromQuery } = withoutEmpty(Object.fromEntries(new URLSearchParams(query)))
     const isIgnored = dbname !== undefined && dbname !== database
     return { given: withoutEmpty({ ...fromAuthority, ...fromQuery }), ignored: isIgnored ? ["dbname"] : [] }
@@ -95,15 +96,25 @@ function serversOf({ host = "", port = "" }: Parameters): Server[] {
     })
 }
 
+/** Refuses what libpq refuses, because ignoring it could leave the connection less protected than was intended. */
+function checkTlsRequest({ sslmode, ssl }: Parameters): void {
+    const modes = SSL_MODES.join(", ")
+    if (sslmode && !SSL_MODES.includes(sslmode)) {
+        throw new Error(`must have one of these values for sslmode or PGSSLMODE: ${modes}. `
+            + "To encrypt without verifying, set sslmode=require and uselibpqcompat=true")
+    }
+    if (ssl && ssl !== "true") throw new Error(`must have sslmode instead of ssl, with one of these values: ${modes}`)
+}
+
 export function parsePostgresUrl(text: string, environment: Parameters): PostgresUrl {
     const parts = URL_PARTS.exec(text.replace(/[\t\r\n]/g, ""))?.groups
     const { given, ignored } = parts ? parseUrl(parts) : parseKeysAndValues(text)
     const inherited = Object.fromEntries(Object.entries(VARIABLES).map(([name, variable]) => [name, environment[variable]]))
     const all = { ...withoutEmpty(inherited), ...given }
+    checkTlsRequest(all)
     ignored.push(...Object.keys(given).filter(name => !SUPPORTED.has(name)), ...IGNORED_VARIABLES.filter(name => environment[name]))
     for (const [name, values] of Object.entries(SUPPORTED_VALUES)) {
-        // An unknown sslmode in the URL itself means verify-full.
-        if (all[name] === undefined || values.test(all[name]) || name === "sslmode" && given.sslmode) continue
+        if (all[name] === undefined || values.test(all[name])) continue
         ignored.push(`this value of ${name}`)
         delete all[name]
     }
