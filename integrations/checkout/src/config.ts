@@ -179,8 +179,7 @@ function schemaIn(folder: string) {
         when: ({ issues }) => issues.length === 0,
         path: ["owner"],
         error: "needs holdfast.admin_url and holdfast.manager_key_file. holdfast-checkout-setup adds them",
-    }).refine(config => !config.sign_in.captcha || !config.url.startsWith(`${new URL(config.holdfast.url).origin}/`), {
-        // A url without a path passes, because release 0.3.0 could share the origin that way, behind a proxy.
+    }).refine(config => !config.sign_in.captcha || new URL(config.url).origin !== new URL(config.holdfast.url).origin, {
         when: ({ issues }) => issues.length === 0,
         path: ["sign_in", "captcha"],
         error: "its script could read buyers' tokens, because url has the same origin as holdfast.url. "

@@ -278,8 +278,10 @@ describe("sign-in", { concurrency: 3 }, () => {
             const form = `${guarded.url}/sign-in?sale=${sale}`, headers = { host: new URL(shop.cluster.url).host }
             const inSaleOrigin = await new Promise<IncomingMessage>(resolve => get(form, { headers }, resolve))
             assert.equal(inSaleOrigin.resume().headers.location, form)
-            guarded.configure({ url: `${shop.cluster.url}/shop/`, sign_in: { captcha } })
-            assert.throws(() => readConfig(guarded.configFile), /sign_in.captcha: .*same origin.*second host name/)
+            for (const url of [`${shop.cluster.url}/shop/`, shop.cluster.url]) {
+                guarded.configure({ url, sign_in: { captcha } })
+                assert.throws(() => readConfig(guarded.configFile), /sign_in.captcha: .*same origin.*second host name/)
+            }
             const page = await (await guarded.fetch(`/sign-in?sale=${sale}`)).text()
             assert.match(page, RegExp(`class="${name}" data-sitekey="site"`))
             for (const [answer, status] of Object.entries({

@@ -137,7 +137,7 @@ export class HoldfastPlugin {
 
     /** The first comparison creates the SKUs. */
     async onApplicationBootstrap(): Promise<void> {
-        checkScheduler(this.config.schedulerOptions, options)
+        checkScheduler(this.config.schedulerOptions)
         if (!options.carts) return
         await this.modules.get(HoldfastSupport).checkAtStart()
         await this.modules.get(HoldfastOutbox).addComparison()

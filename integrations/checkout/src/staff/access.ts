@@ -52,8 +52,8 @@ export async function requireFreshSignIn({ service, staff, response }: Visit): P
 }
 
 /**
- * Without Fetch Metadata, a navigation looks like a script's request. That is safe only in an origin without scripts. Programs
- * written for release 0.3.0 download the warehouse list without it, and their `url` has no path.
+ * Without Fetch Metadata, a navigation looks like a script's request. That is safe only in an origin without scripts. A
+ * program may still download the warehouse list without it, unless `url` is a path in the sale page's origin.
  */
 export function isNavigation(config: Config, request: Request): boolean {
     const destination = request.get("sec-fetch-dest")

@@ -41,12 +41,10 @@ export function prepareConfig(config: RuntimeVendureConfig): void {
     stockLocationStrategy.forAllocation = allocateInFull
 }
 
-/** Vendure's default strategy runs no task. A shop without carts still starts with it, as it did with earlier releases. */
-export function checkScheduler({ schedulerStrategy }: SchedulerOptions, options: Options): void {
+/** Vendure's default strategy runs no task. */
+export function checkScheduler({ schedulerStrategy }: SchedulerOptions): void {
     if (schedulerStrategy && schedulerStrategy.constructor.name !== "NoopSchedulerStrategy") return
-    const message = "HoldfastPlugin needs DefaultSchedulerPlugin. Without it, no order is confirmed."
-    if (options.carts) throw new Error(message)
-    Logger.error(message, "holdfast")
+    throw new Error("HoldfastPlugin needs DefaultSchedulerPlugin. Without it, no order is confirmed.")
 }
 
 @Injectable()

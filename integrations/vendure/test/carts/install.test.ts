@@ -7,7 +7,7 @@ import { prepareConfig } from "../../src/carts/support.js"
 import { HoldfastPlugin } from "../../src/index.js"
 import type { Options } from "../../src/options.js"
 import type { Settings } from "../config.js"
-import { Browser, cluster, createDatabase, ctl, network, signInStaff, sql, startHoldfast, stop, urls } from "../shop.js"
+import { Browser, cluster, createDatabase, ctl, dropOptions, network, signInStaff, sql, startHoldfast, stop, urls } from "../shop.js"
 import { VendureProcess } from "./processes.js"
 import { createStock, expectSameStock, expectSku, Guest, skuOf } from "./steps.js"
 
@@ -92,7 +92,9 @@ test("a wrong setup is refused at the start, but an outage is not", async () => 
     await assert.rejects(withCarts({ warehouseKey: options.key }), /carts.warehouseKey do not work: FORBIDDEN/)
     await assert.rejects(withCarts({ adminUrl: options.url }), /carts.adminUrl .* do not work/)
     await assert.rejects(restart({ holdfast: { ...options, key: cluster.secret("backend.key") } }), /the key needs the role shop/)
-    await assert.rejects(restart({ holdfast: options, lacksScheduler: true }), /needs DefaultSchedulerPlugin/)
+    for (const holdfast of [options, { url: options.url, key: options.key, ...dropOptions() }]) {
+        await assert.rejects(restart({ holdfast, lacksScheduler: true }), /needs DefaultSchedulerPlugin/)
+    }
     network.away = true
     await withCarts({})
     await sql("INSERT INTO stock_location (name, description) VALUES ('Lyon', '')")
