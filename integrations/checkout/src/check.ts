@@ -91,7 +91,7 @@ async function checkFreeOffers({ holdfast, config }: Service): Promise<void> {
     }
     if (ids.length === 0) return
     throw new Warning(`Free orders get no delivery charge and no address in these sales: ${ids.join(", ")}. `
-        + "Run holdfastctl sale put SALE --free-orders-wait, which needs data format 6.")
+        + "Run holdfastctl sale put SALE --free-orders-wait.")
 }
 
 /** A quick check creates nothing at Stripe, and accepts a key that can take payments but lacks another permission. */

@@ -79,7 +79,7 @@ test("a price note is divided only before a language", () => {
     assert.deepEqual((["en", "de", "fr", "zh"] as const).map(language => priceNoteOf(brand, language)), ["c", "a", "b", "a"])
 })
 
-test("a configuration of an earlier release announces nothing", async () => {
+test("a configuration without front_page announces nothing", async () => {
     const upgraded = await shop.sibling({ prefix: "/shop" })
     assert.equal((await upgraded.fetch("/", undefined, { Accept: "text/html" })).status, 404)
 })

@@ -319,7 +319,7 @@ describe("payments", { concurrency: true }, () => {
 
 test("afterwards Stripe's balance equals the audit in every currency", () => shop.assertBalanced())
 
-describe("from data format 6 on", { concurrency: true }, () => {
+describe("vouchers and free orders", { concurrency: true }, () => {
     const setExtras = (order: string, ...amounts: number[]) => untaxed.admin.call("patchOrder",
         { path: { order }, body: { extras: amounts.map(amount => ({ label: "Voucher", amount })) } })
 

@@ -16,8 +16,7 @@ import { STAFF } from "./support/shop.js"
 /** holdfast keeps the refund totals of at most as many payments as it has room for orders. */
 const TOTALS_KEPT = 256
 
-const shop = await Shop.start(
-    { format: 5, nodeConfig: [`orders-max = ${TOTALS_KEPT}`], config: { stripe: { promotion_codes: true } } })
+const shop = await Shop.start({ nodeConfig: [`orders-max = ${TOTALS_KEPT}`], config: { stripe: { promotion_codes: true } } })
 after(() => shop.stop())
 shop.stripe.webhooks.disturb({ seed: 1, delayMs: 30 })
 const sale = await shop.createSale({ prices: { 42: 12_000, 43: 12_000, sandal: 9000 } })
@@ -508,9 +507,7 @@ describe("money that goes back", { concurrency: true }, () => {
     })
 })
 
-function testUnitsAndMoney(format: string): void {
-    before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", format, "--yes"))
-
+describe("a refund that states units and money", { concurrency: true }, () => {
     async function takeBack(order: string, size: string, amount: number): Promise<void> {
         await recordRefund(shop, order, { lines: [{ sku: `${sale}-${size}`, quantity: 1 }], amount, restock: true })
     }
@@ -556,9 +553,7 @@ function testUnitsAndMoney(format: string): void {
         }
         assert.deepEqual(await toShip(paid), [])
     })
-}
-
-describe("in data format 6, a refund that states units and money", { concurrency: true }, () => testUnitsAndMoney("6"))
+})
 
 test("money that comes back after holdfast has forgotten the payment's total is not paid out", async () => {
     const [won, repeated, owing, cancelled] = await Promise.all([buy(), buy(), buy(), buy()])
@@ -684,8 +679,6 @@ test("without the permission to refund, only the staff get a mail, and the refun
     await assertOutcome(shop, paid, afterRefunds(12_000))
     await assertHold(paid, null)
 })
-
-describe("in data format 7, a refund that states units and money", { concurrency: true }, () => testUnitsAndMoney("7"))
 
 test("afterwards Stripe's balance equals the audit", () => shop.assertBalanced({ EUR: paidOtherwise }))
 

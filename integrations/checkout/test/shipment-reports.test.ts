@@ -1,4 +1,4 @@
-// The staff's marks become shipments in holdfast. The tests share a cluster, which the first one raises.
+// The staff's marks become shipments in holdfast.
 import assert from "node:assert/strict"
 import { after, test } from "node:test"
 import pg from "pg"
@@ -7,7 +7,7 @@ import { GatewayProxy } from "./support/proxy.js"
 import { ROLES, StaffMember, TEAM } from "./support/staff.js"
 
 // Orders leave memory a second after their sale has closed.
-const shop = await Shop.start({ serve: false, format: 8, nodeConfig: ["idempotency-retention = 1s"] })
+const shop = await Shop.start({ serve: false, nodeConfig: ["idempotency-retention = 1s"] })
 const proxy = await GatewayProxy.start(shop.cluster.url)
 after(async () => {
     proxy.stop()
@@ -60,24 +60,21 @@ async function skipWait(queue: "shipment" | "shipment-scan"): Promise<void> {
     await shop.query("UPDATE checkout.jobs SET due_at = now() WHERE queue = $1 AND due_at IS NOT NULL", queue)
 }
 
-test("marks wait for the raise, and are then imported as far as their orders still have the units", async () => {
+test("stored marks that were never reported are imported as far as their orders still have the units", async () => {
     const sale = await shop.createSale()
-    // The service recognizes the data format by the first SKU, which can be a kit.
-    const kit = { title: "Pair", parts: [{ sku: `${sale}-43`, quantity: 2 }] }
-    await shop.admin.call("putSku", { path: { sku: "a-kit" }, headers: { "If-None-Match": "*" }, body: kit })
     const [plain, undone, exchanged, disputed, unmarked] = await Promise.all(
         [shop.buy(sale), shop.buy(sale), shop.buy(sale, { 42: 2 }), shop.buy(sale), shop.buy(sale)])
-    for (const { order } of [plain, undone, exchanged, disputed]) await act(packer, order, "ship")
-    await act(packer, undone.order, "unship")
+    for (const action of ["ship", "unship"]) await act(packer, undone.order, action)
+    await shop.idle()
+    // The migration leaves the marks of a release without reports like this.
+    await shop.query("INSERT INTO checkout.shipments (order_id) SELECT unnest($1::text[])",
+        [plain.order, exchanged.order, disputed.order])
     const replacement = await changeSize(exchanged.order, `${sale}-42`, `${sale}-43`)
     const payment = disputed.checkout.payment!
     const dispute = payment.dispute()
-    await skipWait("shipment-scan")
     await shop.idle()
-    assert.equal(reports, 0)
     assert.equal((await shop.getOrder(disputed.order)).status, "refunded")
 
-    await shop.cluster.ctl("cluster", "format", "raise", "--to", "9", "--yes")
     await skipWait("shipment-scan")
     assert.deepEqual(await shippedUnits(plain.order), [1])
     assert.deepEqual(await shippedUnits(replacement), [1, 0])
@@ -103,6 +100,16 @@ test("a mark and its undoing are reported with webhooks, cost no request to Stri
     assert.deepEqual(await paymentJobs(), before)
     for (const action of ["ship", "unship", "ship"]) await act(packer, order, action)
     assert.deepEqual(await shippedUnits(order), [2, 1])
+})
+
+test("if holdfast refuses to close an order to exchanges, it is shipped only if its buyer cannot exchange it", async t => {
+    const exchanges = { buyer_exchange_until: new Date(Date.now() + 86_400_000).toISOString() }
+    const [open, final] = await Promise.all([shop.buy(await shop.createSale(exchanges)), shop.buy(await shop.createSale())])
+    t.after(proxy.hook((_, body, headers) => {
+        if (body.includes('"exchanges_closed"')) headers.authorization = `Bearer ${shop.cluster.secret("backend.key")}`
+    }))
+    assert.match((await packer.act(open.order, "ship")).text, /The buyer can exchange this order until.*FORBIDDEN.*Not shipped/)
+    assert.match((await packer.act(final.order, "ship")).text, /Shipped on/)
 })
 
 test("refunds and exchanges of shipped orders put only returned units back on the shelf", async () => {

@@ -10,7 +10,7 @@ import { assertAddsUp, ROLES, StaffMember, TEAM } from "./support/staff.js"
 import { workbook } from "./support/workbook.js"
 
 const shop = await Shop.start({
-    format: 5, prefix: "/shop",
+    prefix: "/shop",
     config: {
         ...ROLES,
         stripe: {
@@ -47,27 +47,20 @@ async function refundsOf({ checkout }: Purchase): Promise<number[]> {
     return checkout.paymentMade().refunds.map(refund => refund.amount)
 }
 
-test("in data format 5, an order is shipped only if its buyer cannot exchange it", async t => {
-    t.after(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "7", "--yes"))
-    const [open, final] = await Promise.all([buy(await shop.createSale(EXCHANGES)), buy(await shop.createSale())])
-    assert.match((await warehouse.act(open.order, "ship")).text, /The buyer can exchange this order until.*Not shipped/)
-    assert.match((await warehouse.act(final.order, "ship")).text, /Shipped on/)
-    assert.match((await support.act(final.order, "refund-part", { units0: "1", amount: "5" })).text, /Nothing was refunded/)
-})
-
 describe("the staff page", { concurrency: true }, () => {
-    test("beside a captcha, a program without Fetch Metadata gets the warehouse list and nothing else", async () => {
+    test("beside a captcha or the sale page, a program without Fetch Metadata gets only the warehouse list", async () => {
         const captcha = { provider: "turnstile", site_key: "site", secret_file: "captcha", verify_url: "http://127.0.0.1:1" }
         const guarded = await shop.sibling({ config: ROLES, files: { captcha: "hush\n" } })
         const { cookie = "" } = (await StaffMember.signIn(guarded, TEAM.warehouse)).headers
-        // Behind a proxy, release 0.3.0 could also have the sale page's origin.
-        for (const url of [guarded.url, shop.cluster.url]) {
+        const statuses = async (config: object) => {
             await guarded.service.stop()
-            guarded.configure({ ...ROLES, url, sign_in: { captcha } })
+            guarded.configure({ ...ROLES, ...config })
             await guarded.service.start()
-            assert.equal((await guarded.fetch(`/warehouse/${await shop.createSale()}.csv`, undefined, { cookie })).status, 200)
-            assert.equal((await guarded.fetch("/staff", undefined, { cookie })).status, 403)
+            const paths = [`/warehouse/${await shop.createSale()}.csv`, "/staff"]
+            return Promise.all(paths.map(async path => (await guarded.fetch(path, undefined, { cookie })).status))
         }
+        assert.deepEqual(await statuses({ sign_in: { captcha } }), [200, 403])
+        assert.deepEqual(await statuses({ url: shop.cluster.url }), [200, 403])
     })
 
     test("each role can do only its own work, with its own token, and only by navigating", async () => {
@@ -320,11 +313,9 @@ test("the accounting file adds up to the audit, with late, rejected and unmatche
     assert.doesNotMatch(JSON.stringify(all), /Erika|@/)
 })
 
-test("goodwill needs format 8 and is not deducted from a return, and support sees any deduction", async () => {
+test("goodwill is not deducted from a return, and support sees any deduction", async () => {
     const sale = await shop.createSale(), marked = await buy(sale, {}, { 42: 2 }), unmarked = await buy(sale, {}, { 42: 2 })
     const goodwill = { amount: "100", goodwill: "on" }
-    assert.match((await support.act(marked.order, "refund-part", goodwill)).text, /Goodwill needs data format 8/)
-    await shop.cluster.ctl("cluster", "format", "raise", "--to", "8", "--confirm", "8")
     assert.equal((await support.act(marked.order, "refund-part", { ...goodwill, units0: "1" })).status, 400)
     assert.match((await support.act(marked.order, "refund-part", goodwill)).text, /Marked as goodwill 100.00 EUR/)
     await support.act(unmarked.order, "refund-part", { amount: "100" })
@@ -338,7 +329,7 @@ test("goodwill needs format 8 and is not deducted from a return, and support see
     assert.deepEqual(await refundsOf(unmarked), [10_000, 7490])
 })
 
-describe("in the cluster that now has format 8", { concurrency: true }, () => {
+describe("goodwill and accepted late payments", { concurrency: true }, () => {
     test("goodwill does not keep the parcel from its buyer, even if it is all the money", async () => {
         const sale = await shop.createSale(), purchase = await buy(sale)
         for (const amount of ["120", "4.90"]) {

@@ -1,6 +1,6 @@
 // Records a sold order's cancelled units and returned money in holdfast. Vendure keeps the two apart, so each is compared on
 // its own, and their sequence does not matter.
-import { type Holdfast, HoldfastError, type Schemas } from "@holdfast/client"
+import type { Holdfast, Schemas } from "@holdfast/client"
 import type { Order } from "@vendure/core"
 import { money, paymentId, quantityOf } from "./cart.js"
 
@@ -36,12 +36,7 @@ export async function reportRefunds(holdfast: Holdfast, order: Order, reservatio
     const lines = cancelledLines(order, sold)
     const restock = order.fulfillments!.every(fulfillment => fulfillment.state === "Cancelled")
     if (lines.length > 0 && (sold.status === "paid" || restock)) {
-        const cancellation = { lines, restock, reason: "cancelled in Vendure" }
-        await refund({ ...cancellation, amount: 0 }).catch((error: unknown) => {
-            if (!(error instanceof HoldfastError && error.code === "UNSUPPORTED")) throw error
-            // Before data format 6, units can be refunded only together with their price.
-            return refund(cancellation)
-        })
+        await refund({ lines, restock, amount: 0, reason: "cancelled in Vendure" })
     }
     const amount = missingAmount(order, sold)
     if (amount > 0) await refund({ amount, reason: "refunded in Vendure" })

@@ -46,7 +46,7 @@ async function paidBuyer(quantity = 1) {
     return { drop, buyer }
 }
 
-test("without carts, the plug-in has the columns of release 0.6.0, so an upgrade needs no migration", async () => {
+test("without carts, the plug-in has the columns that earlier releases stored, so an upgrade needs no migration", async () => {
     const columns = await sql(`SELECT table_name || '.' || column_name AS name FROM information_schema.columns
         WHERE table_schema = 'public' AND table_name || column_name ILIKE '%holdfast%'`)
     const link = "channelToken createdAt due id lastNote orderId payment refusal reservation reservationId retryAtMs state updatedAt"
@@ -431,8 +431,7 @@ async function follow(deeds: Deed[], status: string): Promise<void> {
     assert.doesNotMatch(JSON.stringify((await buyer.inVendure()).history), /holdfast: /)
 }
 
-test("from data format 6 on, cancellations and refunds can come in any order", { concurrency: true }, async t => {
-    await ctl("cluster", "format", "raise", "--to", "7", "--yes")
+test("cancellations and refunds can come in any order", { concurrency: true }, async t => {
     const cases: [string, Deed[], string][] = [
         ["a unit's money before its cancellation", [12000, "cancel", 12490, "cancel"], "refunded"],
         ["cancellations before the money", ["cancel", "cancel", 24490], "refunded"],
@@ -444,7 +443,7 @@ test("from data format 6 on, cancellations and refunds can come in any order", {
     await Promise.all(cases.map(([name, deeds, status]) => t.test(name, () => follow(deeds, status))))
 })
 
-test("from data format 6 on, a lost answer restocks no second unit, and an uncaptured payment counts as returned", async () => {
+test("a lost answer restocks no second unit, and an uncaptured payment counts as returned", async () => {
     const [paid, repaid] = [await paidBuyer(2), await paidBuyer(2)]
     const drop = await createDrop(1)
     const uncaptured = await Buyer.atPayment(drop)
@@ -472,7 +471,6 @@ test("no payment is left to refund, and the audit is clean", async () => {
 })
 
 test("a payment for an order that holdfast has deleted is left to the staff", async () => {
-    await ctl("cluster", "format", "raise", "--to", "7", "--yes")
     await pruneOldOrder()
     const buyer = await Buyer.atPayment(await createDrop(1))
     network.loseRequests = "/pay"

@@ -84,7 +84,6 @@ export async function startHoldfast(uses: "drops" | "carts", nodeConfig: string[
     await cluster.up({
         nodes: 3,
         nodeConfig,
-        ...uses === "drops" ? { format: 5 } : {},
         gatewayConfig: [`sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}`, `checkout-url = ${SHOP}/holdfast/checkout?order={token}`],
     })
     const warehouseKey = (await ctl("key", "add", "vendure-warehouse", "warehouse")).key

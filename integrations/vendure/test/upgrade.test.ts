@@ -1,4 +1,4 @@
-// A shop that runs drops with the plug-in of release 0.6.0 replaces it with today's, and changes nothing else.
+// A shop that runs drops with the plug-in of release 0.7.0 replaces it with today's, and changes nothing else.
 import assert from "node:assert/strict"
 import { execFileSync, spawnSync } from "node:child_process"
 import { mkdirSync, rmSync } from "node:fs"
@@ -8,7 +8,7 @@ import { VendureProcess } from "./carts/processes.js"
 import { createDatabase, signInStaff, startHoldfast, stop, urls } from "./shop.js"
 import { available, Buyer, createDrop, includeTaxInPrices, ship } from "./steps.js"
 
-const RELEASE = "23f6113c"
+const RELEASE = "28541482"
 const ROOT = fileURLToPath(new URL("../../../..", import.meta.url))
 const hasRelease = spawnSync("git", ["-C", ROOT, "cat-file", "-e", `${RELEASE}^{commit}`]).status === 0
 const skip = !hasRelease && `commit ${RELEASE} is not here. It needs a clone with its history: git fetch --unshallow`

@@ -2,7 +2,6 @@
  * Calling a drop off. One job closes the sale and requests a job for each order, which cancels or refunds it in holdfast. The
  * payment jobs then return the money. holdfast can still accept a late payment, whose event requests that order's job again.
  */
-import { HoldfastError } from "@holdfast/client"
 import { prepared, serialized, type Queryable } from "../database.js"
 import { unlessMissing } from "../errors.js"
 import type { Job } from "../jobs.js"
@@ -120,13 +119,8 @@ async function lacksWaiver(service: Service, { id, order_id, payment_intent }: S
 async function restockUnshipped({ holdfast }: Service, order: Order, shipped: string[]): Promise<void> {
     const lines = unitsOf(order).filter(({ sku }) => !shipped.includes(sku))
     if (lines.length === 0) return
-    try {
-        await holdfast.call("refundOrder",
-            { path: { order: order.order_id }, body: { lines, amount: 0, restock: true, reason: CALL_OFF_REASON } })
-    } catch (error) {
-        // Before data format 6, these units are written off with the others.
-        if (!(error instanceof HoldfastError) || error.code !== "UNSUPPORTED") throw error
-    }
+    await holdfast.call("refundOrder",
+        { path: { order: order.order_id }, body: { lines, amount: 0, restock: true, reason: CALL_OFF_REASON } })
 }
 
 export interface Progress {

@@ -19,7 +19,7 @@ const REFUSALS: Record<string, string> = {
     SALE_CLOSED: "The drop has ended.",
     SALE_IN_USE: "People have already entered, so the kind of drop is fixed. So is the end of entries, once it has passed.",
     STALE_VERSION: "Somebody else has just changed the drop. Check it, and try again.",
-    UNSUPPORTED: "This needs a newer data format, as a size that is free of charge does. Ask your administrator to raise it.",
+    UNSUPPORTED: "This needs a newer version of holdfast. Ask your administrator to run holdfastctl status.",
 }
 
 /** Returns nothing if a retry may succeed, or the outcome is unknown. */

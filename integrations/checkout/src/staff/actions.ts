@@ -117,10 +117,6 @@ async function refund({ service, staff, field }: Visit, details: OrderDetails, p
         if (!(error instanceof HoldfastError)) throw error
         if (error.code === "IDEMPOTENCY_KEY_REUSED") throw changed
         await setDescription(service.db, key, "Requested a refund, which holdfast refused")
-        if (part.goodwill && (error.code === "UNSUPPORTED" || error.problem.field === "/goodwill")) {
-            throw new Refusal("Nothing was refunded. Goodwill needs data format 8. Ask your administrator to raise it, or refund "
-                + "without the mark.", 409)
-        }
         throw new Refusal(`Nothing was refunded. ${error.problem.detail ?? error.problem.title}`, 409)
     }
 }

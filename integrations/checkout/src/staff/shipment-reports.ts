@@ -1,7 +1,7 @@
 /**
  * Reports the staff's marks to holdfast as shipments. A job compares one purchase with its marks and sends the difference, so
  * it can be repeated, and nothing records what was reported. A scan finds the marks that holdfast lacks although no job is
- * pending: those from before it took shipments, and those that a restore has lost.
+ * pending: those that an earlier release stored without reporting them, and those that a restore has lost.
  */
 import { HoldfastError } from "@holdfast/client"
 import { serialized, type Queryable } from "../database.js"
@@ -10,7 +10,6 @@ import { warnStaff } from "../mail/queue.js"
 import type { Service } from "../service.js"
 import { newestOrder, type Order } from "./orders.js"
 
-const FORMAT_CHECK_MS = 60_000
 const SCAN_MS = 24 * 3_600_000
 const NOT_ON_HAND_RETRY_MS = 15 * 60_000
 /** Only a job whose key ends with this word lowers `shipped`, because other programs may report shipments too. */
@@ -19,12 +18,6 @@ const UNDONE = "undone"
 interface Line {
     sku: string
     quantity: number
-}
-
-/** SKUs have `on_hand` only in a data format with shipments. Unlike a refused request, this read causes no error in any log. */
-export async function takesShipments({ holdfast }: Service): Promise<boolean> {
-    const { items } = await holdfast.call("listSkus", { query: { limit: 1, consistency: "strong" } })
-    return items[0]?.on_hand !== undefined
 }
 
 export function requestReport({ jobs }: Service, db: Queryable, order: string): Promise<void> {
@@ -78,10 +71,8 @@ async function sendDifference(service: Service, db: Queryable, id: string, isUnd
     if (isUndone && surplus.length > 0) {
         await service.holdfast.call("unshipOrder", { path: { order: order.order_id }, body: { lines: surplus } })
     }
-    if (unreported.length > 0) {
-        if (!await takesShipments(service)) return true
-        if (!await shipUnitsOnHand(service, order, unreported, !marks.some(mark => mark.needs_webhook))) return false
-    }
+    const isImported = !marks.some(mark => mark.needs_webhook)
+    if (unreported.length > 0 && !await shipUnitsOnHand(service, order, unreported, isImported)) return false
     // If a restore loses the shipment, its repetition sends no second webhook.
     await db.query("UPDATE checkout.shipments SET needs_webhook = false WHERE order_id = ANY($1) AND needs_webhook", [ids])
     return true
@@ -114,7 +105,6 @@ export async function reportShipment(service: Service, { key }: Job): Promise<Da
 }
 
 export async function scanForShipments(service: Service, { db }: Job): Promise<Date> {
-    if (!await takesShipments(service)) return new Date(Date.now() + FORMAT_CHECK_MS)
     const { rowCount: hasMarks } = await db.query("SELECT FROM checkout.shipments LIMIT 1")
     let cursor: string | undefined
     while (hasMarks) {

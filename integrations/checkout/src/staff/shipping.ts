@@ -13,7 +13,7 @@ import { recordAction } from "./history.js"
 import { Refusal } from "./input.js"
 import { addressProblem, isTestPayment, recordsOf, statusOf, unitsOf, type Order, type OrderRecord } from "./orders.js"
 import { trackingKey, type Parcel } from "./parcels.js"
-import { requestReport, requestUndoReport, takesShipments } from "./shipment-reports.js"
+import { requestReport, requestUndoReport } from "./shipment-reports.js"
 import type { Entry, Problem } from "./tracking-list.js"
 import { shippingVersion } from "./versions.js"
 
@@ -37,7 +37,7 @@ async function closeExchanges(service: Service, order: Order): Promise<void> {
         await service.holdfast.call("patchOrder", { path: { order: order.order_id }, body: { exchanges_closed: true } })
     } catch (error) {
         if (!(error instanceof HoldfastError)) throw error
-        if (error.code === "UNSUPPORTED" || error.code === "FORBIDDEN") {
+        if (error.code === "FORBIDDEN") {
             const { buyer_exchange_until: until } = await service.holdfast.call("getSale", { path: { sale: order.sale_id } })
             if (until && Date.parse(until) > Date.now()) {
                 throw new Refusal(`The buyer can exchange this order until ${until}, and holdfast cannot close it earlier. `
@@ -70,7 +70,6 @@ function newParcels(known: Parcel[], parcels: Parcel[]): Parcel[] {
 export async function ship(service: Service, staff: Staff, record: OrderRecord, parcels: Parcel[], seen: string): Promise<boolean> {
     assertShippable(service, record)
     await closeExchanges(service, record.order)
-    const isReportable = await takesShipments(service)
     const { order_id, sale_id, user_id } = record.order
     const changed = await serialized(service.db, `staff ${record.paid_with}`, async db => {
         // The buyer can no longer exchange the order, and a call-off now waits for the lock.
@@ -87,12 +86,12 @@ export async function ship(service: Service, staff: Staff, record: OrderRecord, 
         assertUnchanged(current, seen)
         for (const { tracking, carrier } of added) {
             const { rows } = await db.query<{ id: string }>(`
-                WITH shipment AS (INSERT INTO checkout.shipments (order_id, needs_webhook) VALUES ($1, $5) ON CONFLICT DO NOTHING)
+                WITH shipment AS (INSERT INTO checkout.shipments (order_id, needs_webhook) VALUES ($1, true) ON CONFLICT DO NOTHING)
                 INSERT INTO checkout.parcels (order_id, user_id, tracking, carrier) VALUES ($1, $2, $3, $4) RETURNING id`,
-            [order_id, current.email && user_id, tracking, carrier, isReportable])
+            [order_id, current.email && user_id, tracking, carrier])
             await queueMail(service, db, { kind: "shipped", order: order_id, sale: sale_id, user: user_id, parcel: rows[0]!.id })
         }
-        if (isReportable) await requestReport(service, db, order_id)
+        await requestReport(service, db, order_id)
         return recordAction(db, staff, record.paid_with,
             current.shipped_at ? `Added a parcel to ${order_id}` : `Marked ${order_id} as shipped`)
     })

@@ -1,10 +1,11 @@
 // Passes the service's requests on to the real gateway, so that a test can act before or after holdfast executes one.
-import { createServer, type IncomingMessage, request as forward, type ServerResponse } from "node:http"
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, request as forward, type ServerResponse } from "node:http"
 import { buffer } from "node:stream/consumers"
 import { listen } from "./ports.js"
 
-/** It is awaited. With "disconnect", the request goes no further, or its answer is lost. */
-export type ProxyHook = (when: "before" | "after", body: string) => "disconnect" | void | Promise<"disconnect" | void>
+/** It is awaited. With "disconnect", the request goes no further, or its answer is lost. It may change the request's headers. */
+export type ProxyHook = (when: "before" | "after", body: string, headers: IncomingHttpHeaders) =>
+    "disconnect" | void | Promise<"disconnect" | void>
 
 export class GatewayProxy {
     url = ""
@@ -32,17 +33,17 @@ export class GatewayProxy {
         this.server.closeAllConnections()
     }
 
-    private async runHooks(when: "before" | "after", body: Buffer): Promise<void> {
-        for (const hook of this.hooks) if (await hook(when, body.toString())) throw new Error("a hook ended the request")
+    private async runHooks(when: "before" | "after", body: Buffer, headers: IncomingHttpHeaders): Promise<void> {
+        for (const hook of this.hooks) if (await hook(when, body.toString(), headers)) throw new Error("a hook ended the request")
     }
 
     private async pass(request: IncomingMessage, response: ServerResponse): Promise<void> {
         const body = await buffer(request), { method, headers } = request
-        await this.runHooks("before", body)
+        await this.runHooks("before", body, headers)
         const answer = await new Promise<IncomingMessage>((resolve, reject) =>
             forward(this.gateway + request.url, { method, headers }, resolve).on("error", reject).end(body))
         const content = await buffer(answer)
-        await this.runHooks("after", body)
+        await this.runHooks("after", body, headers)
         response.writeHead(answer.statusCode ?? 502, answer.headers).end(content)
     }
 }

@@ -151,7 +151,7 @@ export class HoldfastStock {
             .getRawMany<Variant>()
     }
 
-    /** Throws a HoldfastError if the key, the listener or the data format does not allow counts. It changes nothing. */
+    /** Throws a HoldfastError if the key or the listener does not allow counts. It changes nothing. */
     async probe(): Promise<void> {
         const problem = await this.count([{ variantId: "none", sku: undefined, onHand: 0 }])
         if (problem && problem.code !== "NOT_FOUND") throw new HoldfastError(problem)
