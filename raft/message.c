@@ -20,7 +20,7 @@ _Static_assert(RECORD_DATA_SIZE_MAX == REPLICA_ENTRY_SIZE_MAX, "one limit, two n
 #define FLAG_CLOCK         1u
 #define FLAG_CLOCK_LEADS   2u
 #define FLAG_CLOCK_SUSPECT 4u
-#define FLAG_HELLO_TWO_WAY 1u
+#define FLAG_HELLO_TWO_WAY 1u /* Release 0.7.0 answers only a hello that has it. */
 
 /* As on the wire. What a, b, c and d mean depends on the kind. */
 struct header {
@@ -165,7 +165,7 @@ void message_encode(const struct message_out *m, void *at)
         h.a = m->seq;
         h.b = m->index;
     }
-    if (h.kind == MESSAGE_HELLO && m->two_way) {
+    if (h.kind == MESSAGE_HELLO) {
         h.flags = FLAG_HELLO_TWO_WAY;
     }
     if (h.kind == MESSAGE_PONG && m->clock.monotonic_ns != 0) {
@@ -269,7 +269,6 @@ int message_decode(const void *data, size_t size, struct message *m)
     case MESSAGE_HELLO:
         m->seq = h.a;
         m->index = h.b;
-        m->two_way = (h.flags & FLAG_HELLO_TWO_WAY) != 0;
         return decode_parts(&h, body, size, m);
     case MESSAGE_APPEND_ENTRIES_RESULT:
         m->held_ns = h.c;

@@ -48,9 +48,9 @@ enum message_kind {
     MESSAGE_PONG = 33,
     /* First on a connection; data: the address under which the caller listens; seq and index: the
      * oldest and newest format that it can do (proto/format.h), 0 from programs that did not
-     * say. With two_way, the other side answers with its own hello. */
+     * say. The other side answers with its own hello. */
     MESSAGE_HELLO = 34,
-    /* "Send your messages on this connection." Only after both hellos had two_way. */
+    /* "Send your messages on this connection." Only after both hellos. */
     MESSAGE_INVITE = 35,
 };
 
@@ -81,7 +81,6 @@ struct message {
     size_t data_size;
     /* kinds 16 to 21; MESSAGE_PING and PONG use seq, HELLO seq and index */
     uint64_t term, seq, index;
-    bool two_way;               /* HELLO: the sender can use this connection for both directions */
     struct replica_clock clock; /* PONG: the sender's */
     uint64_t
         held_ns; /* APPEND_ENTRIES_RESULT: how long the sender took (entry_times.h); 0: it does not say */
@@ -102,7 +101,6 @@ struct message_out {
     uint64_t term, seq, index;
     struct replica_clock clock; /* PONG: the sender's */
     uint64_t held_ns;           /* APPEND_ENTRIES_RESULT, with raft */
-    bool two_way;               /* HELLO */
 };
 
 /* Bytes that message_encode will write: a multiple of 8. 0 if it exceeds a limit above. */

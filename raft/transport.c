@@ -198,8 +198,7 @@ bool transport_is_connected(const struct transport *t, uint64_t id)
 bool transport_is_reachable(const struct transport *t, uint64_t id)
 {
     const struct peer *p = transport_find_peer(t, id);
-    return p != NULL && p->connected && connection_is_open(p->out) &&
-           p->out->mode != CONNECTION_UNDECIDED;
+    return p != NULL && p->connected && connection_is_open(p->out) && p->out->has_hello;
 }
 
 bool transport_peer_formats(const struct transport *t, uint64_t id, struct format_range *formats)

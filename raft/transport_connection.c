@@ -1,16 +1,9 @@
 /* The connections of the transport: making and accepting them, and the frames that arrive.
  *
- * The node that connects sends a hello and a ping. Both hellos have the flag two_way:
+ * The node that connects sends a hello and a ping, and the other answers with a hello and a pong.
  *
- *     connects   HELLO, PING -->                   the answer decides the mode
- *     accepts    <-- HELLO, PONG                   CONNECTION_TWO_WAY
- *     accepts    <-- PONG                          CONNECTION_ONE_WAY: an earlier release
- *
- * Earlier releases ignore the flag, but close an outgoing connection on which anything but a pong
- * arrives. A hello without the flag is therefore not answered.
- *
- * Failure modes: a malformed message, a node that is no member and a peer whose formats do not meet
- * ours all close the connection. An outgoing connection is made again after a backoff. */
+ * Failure modes: a malformed message, a first frame that is no hello, a node that is no member and a peer whose
+ * formats do not meet ours all close the connection. An outgoing connection is made again after a backoff. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,19 +33,13 @@ bool connection_send(struct connection *c, const struct message_out *m)
     return true;
 }
 
-/* Whether the peer accepts hellos and pings on this connection. */
-static bool takes_requests(const struct connection *c)
-{
-    return connection_is_open(c) && (c->accepted_at == 0 || c->mode == CONNECTION_TWO_WAY);
-}
-
 /* ---- pings ---- */
 
 /* Each node keeps its outgoing connection alive. Without one, it still needs the peer's clock. */
 void peer_ping(struct peer *p)
 {
-    struct connection *c = takes_requests(p->out) ? p->out : p->in;
-    if (!takes_requests(c)) {
+    struct connection *c = connection_is_open(p->out) ? p->out : p->in;
+    if (!connection_is_open(c)) {
         return;
     }
     p->ping_seq = ++p->transport->ping_seq;
@@ -90,9 +77,8 @@ static void send_hello(struct connection *c)
                                 .data = t->advertise,
                                 .data_size = strlen(t->advertise),
                                 .seq = t->formats.oldest,
-                                .index = t->formats.newest,
-                                .two_way = true};
-    if (takes_requests(c)) {
+                                .index = t->formats.newest};
+    if (connection_is_open(c)) {
         (void)connection_send(c, &hello);
     }
 }
@@ -108,6 +94,13 @@ static struct format_range hello_formats(const struct message *m)
 static void log_refused(const struct transport *t, uint64_t id, struct format_range theirs)
 {
     static struct log_repeat repeat;
+    if (theirs.newest < FORMAT_SERVED) {
+        log_repeated(&repeat, LOG_LEVEL_ERROR,
+                     "raft: connection refused: node %llu runs release 0.6.0 or earlier. Stop all "
+                     "nodes, and start them with this release (docs/operations/upgrade.md)",
+                     (unsigned long long)id);
+        return;
+    }
     bool they_are_older = theirs.newest < t->formats.oldest;
     log_repeated(&repeat, LOG_LEVEL_ERROR,
                  "raft: connection refused because of incompatible data formats: node %llu reads "
@@ -160,7 +153,7 @@ static struct peer *admit_stranger(struct transport *t, uint64_t id, const struc
 {
     char address[TRANSPORT_ADDRESS_SIZE];
     struct str given = {m->data, (uint32_t)m->data_size};
-    if (m->kind != MESSAGE_HELLO || given.len == 0 || memchr(given.ptr, '\0', given.len) != NULL ||
+    if (given.len == 0 || memchr(given.ptr, '\0', given.len) != NULL ||
         !str_copy(address, sizeof address, given)) {
         return NULL;
     }
@@ -179,13 +172,16 @@ static struct peer *admit_stranger(struct transport *t, uint64_t id, const struc
     return p;
 }
 
-/* Decides the mode. Returns false if the connection was closed instead. */
+/* Returns false if the connection was closed instead. */
 static bool begin(struct connection *c, const struct message *m)
 {
     struct transport *t = c->transport;
-    c->mode = m->two_way ? CONNECTION_TWO_WAY : CONNECTION_ONE_WAY;
+    if (m->kind != MESSAGE_HELLO) {
+        link_close(c->link);
+        return false;
+    }
+    c->has_hello = true;
     if (c->accepted_at == 0) {
-        c->invited_at = c->mode == CONNECTION_ONE_WAY ? ++t->sequence : 0;
         return true;
     }
     uint64_t id = link_peer_id(c->link);
@@ -232,16 +228,15 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         link_close(l);
         return;
     }
-    bool first = c->mode == CONNECTION_UNDECIDED;
-    if (first && !begin(c, &m)) {
+    if (!c->has_hello && !begin(c, &m)) {
         return;
     }
     if (m.kind == MESSAGE_HELLO) {
         receive_hello(c, &m);
-    } else if (m.kind == MESSAGE_INVITE && c->mode == CONNECTION_TWO_WAY) {
+    } else if (m.kind == MESSAGE_INVITE) {
         c->invited_at = ++c->transport->sequence;
     }
-    if (first || m.kind == MESSAGE_HELLO || m.kind == MESSAGE_INVITE) {
+    if (m.kind == MESSAGE_HELLO || m.kind == MESSAGE_INVITE) {
         peer_update(c->peer);
     }
     if (!link_is_open(l)) {

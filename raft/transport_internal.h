@@ -5,20 +5,11 @@
 #include "net/link/address.h"
 #include "raft/transport.h"
 
-/* The peer's first frame decides the mode of a connection, and the mode never changes. */
-enum connection_mode {
-    CONNECTION_UNDECIDED,
-    /* The peer runs a release in which only the node that connected sends Raft messages. */
-    CONNECTION_ONE_WAY,
-    /* Each side sends Raft messages once the other side has invited it. */
-    CONNECTION_TWO_WAY,
-};
-
 struct connection {
     struct transport *transport;
     struct link *link;
     struct peer *peer; /* of an incoming one: NULL until its first frame, and once it is replaced */
-    enum connection_mode mode;
+    bool has_hello;    /* the peer's first frame has arrived */
     uint64_t accepted_at; /* transport.sequence; 0: it is outgoing */
     uint64_t invited_at;  /* transport.sequence when we were allowed to send on it; 0: not yet */
 };
@@ -32,7 +23,6 @@ struct peer {
     struct connection *out, *in; /* NULL: none */
     struct connection *source;   /* the one of these whose messages are delivered, or NULL */
     struct connection *target;   /* the one on which we send, or NULL */
-    uint64_t source_at;          /* transport.sequence of the newest source that there was */
     uv_timer_t retry;
     bool timer_closed;
     uint64_t answered_ms; /* the last frame on an outgoing connection, or when it got its address */
@@ -86,7 +76,7 @@ void peer_announce_formats(struct peer *p);
 
 /* ---- transport_route.c ---- */
 
-/* Makes an incoming connection, whose mode is decided, the peer's. Returns false and closes the
+/* Makes an incoming connection, whose hello has arrived, the peer's. Returns false and closes the
  * connection if it is outdated. peer_update must follow. */
 bool peer_bind(struct peer *p, struct connection *in);
 /* Chooses source and target after any change to the peer's connections, and tells the driver. It

@@ -11,28 +11,18 @@
  *     2. A node sends on a connection only after the invitation has arrived.
  *
  * Every message from the new source was therefore sent after every message that the previous
- * source delivered.
- *
- * A peer of an earlier release knows no invitations. It sends on each connection that it makes, so
- * such a connection becomes the source if it is newer than every source before it. We accept its
- * connections in the order in which it uses them, because a connection delivers frames only after
- * the peer has answered the nonce that we send on accept. Handshakes can end in another order. */
+ * source delivered. */
 #include "raft/transport_internal.h"
 
 bool peer_bind(struct peer *p, struct connection *in)
 {
-    bool one_way = in->mode == CONNECTION_ONE_WAY;
-    if ((p->in != NULL && p->in->accepted_at > in->accepted_at) ||
-        (one_way && p->source_at > in->accepted_at)) {
+    if (p->in != NULL && p->in->accepted_at > in->accepted_at) {
         link_close(in->link);
         return false;
     }
     if (p->in != NULL) {
         p->in->peer = NULL;
         link_close(p->in->link);
-    }
-    if (one_way && p->source != NULL) {
-        link_close(p->source->link);
     }
     in->peer = p;
     p->in = in;
@@ -42,7 +32,7 @@ bool peer_bind(struct peer *p, struct connection *in)
 /* Returns whether the peer is going to send on this connection. */
 static bool invite(struct connection *c)
 {
-    if (!connection_is_open(c) || c->mode != CONNECTION_TWO_WAY) {
+    if (!connection_is_open(c) || !c->has_hello) {
         return false;
     }
     if (!connection_send(c, &(struct message_out){.kind = MESSAGE_INVITE})) {
@@ -57,15 +47,7 @@ static struct connection *choose_source(struct peer *p)
     if (connection_is_open(p->source)) {
         return p->source;
     }
-    if (connection_is_open(p->in) && p->in->mode == CONNECTION_ONE_WAY) {
-        p->source_at = p->in->accepted_at;
-        return p->in;
-    }
-    struct connection *source = invite(p->in) ? p->in : invite(p->out) ? p->out : NULL;
-    if (source != NULL) {
-        p->source_at = ++p->transport->sequence;
-    }
-    return source;
+    return invite(p->in) ? p->in : invite(p->out) ? p->out : NULL;
 }
 
 /* If we were invited on both connections, the peer has closed one of them. That is usually the one

@@ -141,7 +141,7 @@ static void test_silent_peer_is_noticed(void **state)
     assert_int_equal(transport_set_peer(f->nodes[1].transport, 2, f->nodes[2].address), 0);
     struct raw r = raw_begin(f, 2, &f->nodes[1]);
     raw_prove(&r);
-    raw_hello(&r, true);
+    raw_hello(&r);
     raw_note(&r, MESSAGE_INVITE, 0);
     RUN_UNTIL(f, f->nodes[1].connected == 1);
     RUN_UNTIL(f, f->nodes[1].disconnected == 1);

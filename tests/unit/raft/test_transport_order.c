@@ -16,6 +16,7 @@ static void test_older_connection_that_opens_later(void **state)
     assert_true(send_read(f, 2, 1, 10));
     RUN_UNTIL(f, f->nodes[1].seq_last == 10);
     raw_prove(&late);
+    raw_hello(&late);
     raw_message(&late, &(struct message_out){.kind = MESSAGE_READ, .term = 1, .seq = 5});
     raw_expect_close(f, &late);
     assert_int_equal(f->nodes[1].messages, 1);
@@ -24,7 +25,7 @@ static void test_older_connection_that_opens_later(void **state)
     assert_int_equal(f->nodes[1].disconnected, 0);
 }
 
-/* A newer connection replaces an older one that is still open, with frames of both under way. */
+/* A newer connection replaces an older one that is still open, which is closed before the invitation. */
 static void test_newer_connection_replaces(void **state)
 {
     struct fixture *f = *state;
@@ -35,18 +36,17 @@ static void test_newer_connection_replaces(void **state)
     struct raw first = raw_begin(f, 2, &f->nodes[1]);
     struct raw second = raw_begin(f, 2, &f->nodes[1]);
     raw_prove(&first);
+    raw_hello(&first);
+    raw_expect(f, &first, MESSAGE_HELLO);
+    raw_expect(f, &first, MESSAGE_INVITE);
     raw_message(&first, &(struct message_out){.kind = MESSAGE_READ, .term = 1, .seq = 1});
     RUN_UNTIL(f, f->nodes[1].messages == 1);
     raw_prove(&second);
+    raw_hello(&second);
+    raw_expect(f, &second, MESSAGE_HELLO);
+    raw_expect(f, &second, MESSAGE_INVITE);
     raw_message(&second, &(struct message_out){.kind = MESSAGE_READ, .term = 1, .seq = 100});
     RUN_UNTIL(f, f->nodes[1].messages == 2);
-    /* Before the loop runs again, the first one speaks: too late. */
-    uint8_t byte;
-    ssize_t n = recv(first.fd, &byte, 1, MSG_DONTWAIT);
-    if (n < 0) {
-        struct message_out m = {.kind = MESSAGE_READ, .term = 1, .seq = 2};
-        raw_message(&first, &m);
-    }
     raw_expect_close(f, &first);
     assert_int_equal(f->nodes[1].messages, 2);
     assert_int_equal(f->nodes[1].seq_last, 100);
@@ -99,16 +99,16 @@ static void test_one_source_at_a_time(void **state)
     struct fixture *f = *state;
     node_start(f, 1);
     struct raw out = raw_accept(f);
-    raw_hello(&out, true);
+    raw_hello(&out);
     raw_expect(f, &out, MESSAGE_INVITE);
-    struct raw in = raw_connect(f, true);
+    struct raw in = raw_connect(f);
     raw_round_trip(f, &in);
     raw_note(&in, MESSAGE_READ, 2); /* This could overtake messages on the other connection. */
     raw_expect_close(f, &in);
     raw_note(&out, MESSAGE_READ, 1);
     RUN_UNTIL(f, f->nodes[1].seq_last == 1);
 
-    in = raw_connect(f, true);
+    in = raw_connect(f);
     close(out.fd);
     raw_expect(f, &in, MESSAGE_INVITE);
     raw_note(&in, MESSAGE_READ, 3);
@@ -123,12 +123,12 @@ static void test_messages_follow_the_invitation(void **state)
     struct fixture *f = *state;
     node_start(f, 1);
     struct raw out = raw_accept(f);
-    raw_hello(&out, true);
+    raw_hello(&out);
     raw_expect(f, &out, MESSAGE_INVITE);
     assert_false(send_read(f, 1, 2, 1));
     raw_note(&out, MESSAGE_INVITE, 0);
     RUN_UNTIL(f, f->nodes[1].connected == 1);
-    struct raw in = raw_connect(f, true);
+    struct raw in = raw_connect(f);
     assert_true(send_read(f, 1, 2, 2));
     assert_int_equal(raw_expect(f, &out, MESSAGE_READ).seq, 2);
 
@@ -140,50 +140,18 @@ static void test_messages_follow_the_invitation(void **state)
     close(out.fd);
 }
 
-/* An earlier release gets nothing but pongs on its own connection, and no invitation at all. */
-static void test_peer_of_an_earlier_release(void **state)
+static void test_first_frame_is_a_hello(void **state)
 {
     struct fixture *f = *state;
     node_start(f, 1);
     struct raw out = raw_accept(f);
-    struct raw in = raw_connect(f, false);
-    raw_note(&in, MESSAGE_READ, 1);
-    raw_round_trip(f, &in);
-    assert_int_equal(f->nodes[1].seq_last, 1);
-    raw_note(&out, MESSAGE_PONG, 1);
-    RUN_UNTIL(f, f->nodes[1].connected == 1);
-    assert_true(send_read(f, 1, 2, 1));
-    raw_expect(f, &out, MESSAGE_READ);
-
-    close(out.fd);
-    RUN_UNTIL(f, f->nodes[1].disconnected == 1);
-    assert_false(send_read(f, 1, 2, 2));
-    transport_set_formats(f->nodes[1].transport, (struct format_range){2, FORMAT_NEWEST});
-    raw_round_trip(f, &in);
-    close(in.fd);
-}
-
-/* Node 2 is upgraded and downgraded. What the previous process sent must not arrive late. */
-static void test_peer_changes_its_release(void **state)
-{
-    struct fixture *f = *state;
-    node_start(f, 1);
-    struct raw late = raw_begin(f, 2, &f->nodes[1]);
-    struct raw out = raw_accept(f);
-    raw_hello(&out, true);
-    raw_expect(f, &out, MESSAGE_INVITE);
-    raw_note(&out, MESSAGE_READ, 10);
-    RUN_UNTIL(f, f->nodes[1].seq_last == 10);
-    raw_prove(&late);
-    raw_note(&late, MESSAGE_READ, 5);
-    raw_expect_close(f, &late);
-
-    struct raw in = raw_connect(f, false);
+    raw_note(&out, MESSAGE_READ, 1);
     raw_expect_close(f, &out);
-    raw_note(&in, MESSAGE_READ, 11);
-    RUN_UNTIL(f, f->nodes[1].seq_last == 11);
-    assert_int_equal(f->nodes[1].messages, 2);
-    close(in.fd);
+    struct raw in = raw_begin(f, 2, &f->nodes[1]);
+    raw_prove(&in);
+    raw_note(&in, MESSAGE_READ, 2);
+    raw_expect_close(f, &in);
+    assert_int_equal(f->nodes[1].messages, 0);
 }
 
 int main(void)
@@ -191,8 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_older_connection_that_opens_later), TEST(test_newer_connection_replaces),
         TEST(test_one_connection_is_enough),          TEST(test_one_source_at_a_time),
-        TEST(test_messages_follow_the_invitation),    TEST(test_peer_of_an_earlier_release),
-        TEST(test_peer_changes_its_release),
+        TEST(test_messages_follow_the_invitation),    TEST(test_first_frame_is_a_hello),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

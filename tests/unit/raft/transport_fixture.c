@@ -254,12 +254,10 @@ void raw_note(struct raw *r, enum message_kind kind, uint64_t seq)
     raw_message(r, &(struct message_out){.kind = kind, .term = 1, .seq = seq});
 }
 
-void raw_hello(struct raw *r, bool two_way)
+void raw_hello(struct raw *r)
 {
-    raw_message(r, &(struct message_out){.kind = MESSAGE_HELLO,
-                                         .seq = FORMAT_OLDEST,
-                                         .index = FORMAT_NEWEST,
-                                         .two_way = two_way});
+    raw_message(r, &(struct message_out){
+                       .kind = MESSAGE_HELLO, .seq = FORMAT_OLDEST, .index = FORMAT_NEWEST});
 }
 
 void raw_round_trip(struct fixture *f, struct raw *r)
@@ -268,14 +266,12 @@ void raw_round_trip(struct fixture *f, struct raw *r)
     raw_expect(f, r, MESSAGE_PONG);
 }
 
-struct raw raw_connect(struct fixture *f, bool two_way)
+struct raw raw_connect(struct fixture *f)
 {
     struct raw r = raw_begin(f, 2, &f->nodes[1]);
     raw_prove(&r);
-    raw_hello(&r, two_way);
-    if (two_way) {
-        assert_true(raw_expect(f, &r, MESSAGE_HELLO).two_way);
-    }
+    raw_hello(&r);
+    raw_expect(f, &r, MESSAGE_HELLO);
     return r;
 }
 
@@ -305,7 +301,7 @@ struct raw raw_accept(struct fixture *f)
     assert_int_equal(send(r.fd, reply, sizeof reply, MSG_NOSIGNAL), sizeof reply);
     got = 0;
     RUN_UNTIL(f, (got += receive_some(r.fd, r.proof + got, LINK_MAC_SIZE - got)) == LINK_MAC_SIZE);
-    assert_true(raw_expect(f, &r, MESSAGE_HELLO).two_way);
+    raw_expect(f, &r, MESSAGE_HELLO);
     return r;
 }
 

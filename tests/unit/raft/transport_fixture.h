@@ -102,13 +102,13 @@ void raw_expect_close(struct fixture *f, struct raw *r);
 
 void raw_note(struct raw *r, enum message_kind kind, uint64_t seq);
 
-void raw_hello(struct raw *r, bool two_way);
+void raw_hello(struct raw *r);
 
 /* Returns when node 1 has handled all earlier frames, and checks that it has sent nothing else. */
 void raw_round_trip(struct fixture *f, struct raw *r);
 
 /* A connection from node 2 to node 1, after node 2's hello. */
-struct raw raw_connect(struct fixture *f, bool two_way);
+struct raw raw_connect(struct fixture *f);
 
 /* A connection from node 1 to node 2, after node 1's hello. Node 2 accepts only this one. */
 struct raw raw_accept(struct fixture *f);
