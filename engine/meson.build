@@ -6,7 +6,7 @@ engine_sources = files(
   'sales/parts.c', 'sales/rehearsal.c', 'sales/sale.c', 'sales/sale_command.c', 'sales/sale_history.c', 'sales/sale_page.c',
   'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/user.c',
   'sales/leftover.c', 'sales/retention.c', 'sales/user_past.c',
-  'turns/hold_guard.c', 'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
+  'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
   'orders/cart.c',
   'orders/fingerprint.c', 'orders/idempotency.c', 'orders/order.c', 'orders/order_archive.c', 'orders/order_details.c',
   'orders/order_outdated.c', 'orders/order_place.c', 'orders/order_recall.c', 'orders/order_replace.c',

@@ -24,6 +24,8 @@ int64_t engine_next_due_ms(const struct engine *e);
 
 /* Why the cluster is on hold: recovery/hold.h. */
 enum hold_reason engine_hold(const struct engine *e);
+/* Whether the reason is a rollback. Unlike engine_hold, it also finds that hold in older formats. */
+bool engine_has_rollback_hold(const struct engine *e);
 /* Whether sku_view.withheld is valid, and whether it still has to be imported: recovery/withheld.h. Both are false in older
  * formats. */
 bool engine_knows_withheld(const struct engine *e);

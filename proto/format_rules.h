@@ -1,7 +1,7 @@
 /* format_rules: the rules that data formats 7 and later introduce, by name.
  *
  * Code asks for a rule with rule_in_force (engine/state/state.h) or format_has_rule. While a rule is not in force, the
- * behaviour beside it applies. docs/reference/upgraded-clusters.md describes both for users.
+ * behaviour beside it applies. The texts are for readers of the code; no program prints them.
  *
  * A new command or field needs no rule to be refused in older formats: see command/command_format.c. */
 #ifndef PROTO_FORMAT_RULES_H

@@ -200,6 +200,7 @@ static struct group *create_group(struct node *n)
                                     .clock_ctx = n->clock,
                                     .settled = settled_cb,
                                     .answered = session_answered,
+                                    .find_older_service = session_find_older_service,
                                     .ctx = n};
     struct group_config config = {
         .id = o->id,

@@ -476,7 +476,7 @@ static uint64_t in_force(size_t i, const struct command_limits *cluster, uint32_
 
 /* What comes of an option that is not what the cluster has: one sentence, which is true when the node
  * starts and when the option is reloaded. */
-static void warn_limit(size_t i, uint64_t now, uint64_t format)
+static void warn_limit(size_t i, uint64_t now)
 {
     char origin[OPTION_ORIGIN_SIZE], given[OPTION_NUMBER_SIZE], has[OPTION_NUMBER_SIZE];
     const struct option *option = options.table;
@@ -497,27 +497,19 @@ static void warn_limit(size_t i, uint64_t now, uint64_t format)
         log_warn("%s: %s = %s has no effect: this cluster has %s, and limits are never lowered",
                  origin, option->name, given, has);
     } else {
-        char needs[80] = "";
-        uint32_t needed = engine_limit_raise_format(limits[i].limit);
-        if (format < needed) {
-            snprintf(needs, sizeof needs,
-                     " and the data format is at least %" PRIu32 " (holdfastctl cluster format)",
-                     needed);
-        }
-        log_info("%s: %s = %s takes effect once every node is restarted with it%s; until then this "
+        log_info("%s: %s = %s takes effect once every node is restarted with it; until then this "
                  "cluster has %s",
-                 origin, option->name, given, needs, has);
+                 origin, option->name, given, has);
     }
 }
 
-void node_options_warn_limits(const struct command_limits *cluster, uint32_t shards,
-                              uint64_t format)
+void node_options_warn_limits(const struct command_limits *cluster, uint32_t shards)
 {
     static uint64_t told[ARRAY_COUNT(limits)]; /* values: each is told once */
     for (size_t i = 0; i < ARRAY_COUNT(limits); i++) {
         uint64_t given = *limits[i].given, now = in_force(i, cluster, shards);
         if (given != now && given != told[i] && option_is_given(&options, limits[i].given)) {
-            warn_limit(i, now, format);
+            warn_limit(i, now);
         }
         told[i] = given;
     }

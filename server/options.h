@@ -64,8 +64,7 @@ int node_options_reload(struct node_options *o, int argc, char **argv);
 
 /* Says of each limit that was given, by flag, environment or file, and is not what the cluster has, what comes
  * of it. Again after a reload: then of those that have changed. */
-void node_options_warn_limits(const struct command_limits *cluster, uint32_t shards,
-                              uint64_t format);
+void node_options_warn_limits(const struct command_limits *cluster, uint32_t shards);
 
 /* "1=127.0.0.1:7001/127.0.0.1:7101"; false: it is no such text. */
 bool node_member_parse(const char *text, struct node_member *m);

@@ -1,6 +1,9 @@
 /* The format in force (proto/format.h): raising it. Rules ask rule_in_force (state.h). */
 #include "engine/cluster/format.h"
 
+#include <sys/param.h>
+
+#include "engine/cluster/limits.h"
 #include "engine/event_queue.h"
 #include "engine/payments/payment_part.h"
 #include "engine/recovery/hold_older.h"
@@ -15,17 +18,45 @@ static bool brings_rule(const struct engine *e, const struct command *c, enum fo
     return format_has_rule(c->format_raise.format, rule) && !rule_in_force(e, rule);
 }
 
+/* The number of the raise's own events for which the queue has no room. */
+static uint32_t count_excess_events(const struct engine *e, const struct command *c)
+{
+    if (!brings_rule(e, c, RULE_PARTIAL_RETURN_HAS_EVENT)) {
+        return 0;
+    }
+    return (uint32_t)MAX(payment_parts(e) - event_room(e), 0);
+}
+
+static void grow_event_queue(struct engine *e, uint32_t events, struct reply *r)
+{
+    const struct command raise = {.kind = COMMAND_LIMITS_RAISE,
+                                  .limits_raise.events_max = e->root->events_max + events};
+    CHECK(limits_raise(e, &raise, r) == RESULT_OK);
+    CHECK(event_room(e) == payment_parts(e));
+}
+
+struct command engine_make_raise(const struct engine *e, uint32_t format)
+{
+    struct command c = {
+        .kind = COMMAND_FORMAT_RAISE, .scope = STR_LITERAL("sys"), .format_raise.format = format};
+    /* Release 0.7.0 stops at this flag, so it is set only if the raise would otherwise be refused. */
+    c.format_raise.makes_room = count_excess_events(e, &c) > 0;
+    return c;
+}
+
 /* One entry, whatever the size of the state: the tables of the new format are there, and empty. Format 3 tells of
  * what older ones kept to themselves, and each format from 6 on looks at all waiting lines again. */
 enum result format_raise(struct engine *e, const struct command *c, struct reply *r)
 {
-    (void)r;
     if (format_in_force(e, c->format_raise.format)) {
         return RESULT_OK; /* asked again */
     }
     CHECK(c->format_raise.format <= FORMAT_NEWEST); /* else batch_judge has ended the process */
     bool reports_parts = brings_rule(e, c, RULE_PARTIAL_RETURN_HAS_EVENT);
-    if (reports_parts && event_room(e) < payment_parts(e)) {
+    uint32_t excess_events = count_excess_events(e, c);
+    bool can_grow = c->format_raise.makes_room && brings_rule(e, c, RULE_EVENTS_MAX_CAN_GROW) &&
+                    excess_events <= LIMIT_VALUE_MAX - e->root->events_max;
+    if (excess_events > 0 && !can_grow) {
         return RESULT_BACKLOG_FULL;
     }
 
@@ -44,7 +75,7 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
         retention_request_pass(e);
     }
     if (brings_rule(e, c, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
-        /* The leader refuses this raise during a hold. If one is logged nevertheless, it must not end the hold. */
+        /* A rollback's hold needs COMMAND_HOLD_SET in the same entry, because earlier raises did not convert it. */
         s->hold = hold_older_reason(e);
     }
     if (brings_rule(e, c, RULE_WITHHELD_UNITS_ARE_COUNTED)) {
@@ -56,6 +87,9 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
     e->root->format = c->format_raise.format;
     s->format_index = e->root->index;
     s->format_ms = e->root->time_ms;
+    if (excess_events > 0) {
+        grow_event_queue(e, excess_events, r);
+    }
     if (reports_parts) {
         payment_parts_tell(e);
     }

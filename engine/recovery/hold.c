@@ -15,6 +15,14 @@ enum hold_reason engine_hold(const struct engine *e)
     return (enum hold_reason)scalars_at(e, 0)->hold;
 }
 
+bool engine_has_rollback_hold(const struct engine *e)
+{
+    if (!rule_in_force(e, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
+        return hold_older_has_rollback(e);
+    }
+    return engine_hold(e) == HOLD_REASON_ROLLBACK;
+}
+
 bool hold_is_repeating(const struct engine *e, const struct command *c)
 {
     if (!rule_in_force(e, RULE_RECOVERY_STATE_IS_EXPLICIT)) {

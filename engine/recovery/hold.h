@@ -17,7 +17,7 @@
 
 #include "engine/state/state.h"
 
-/* Whether time and waiting lines stand still. Always false in older formats, where the leader stops them. */
+/* Whether time and waiting lines stand still. Always false in older formats. */
 static inline bool hold_freezes_state(const struct engine *e)
 {
     return rule_in_force(e, RULE_RECOVERY_STATE_IS_EXPLICIT) &&

@@ -55,11 +55,6 @@ bool engine_can_evict_orders(const struct engine *e)
     return e->recalled.count > 0;
 }
 
-bool engine_has_waiting_entries(const struct engine *e)
-{
-    return e->turns.root != 0 || e->closed_turns.root != 0;
-}
-
 bool engine_has_database(const struct engine *e)
 {
     return !engine_initialized(e) || has_database(e);

@@ -53,8 +53,6 @@ bool engine_can_evict_orders(const struct engine *e);
 /* While recalled orders are leaving to make room: how many more are sure to fit now. At other times it is UINT32_MAX, because
  * waiting would not help. */
 uint32_t engine_recall_room(const struct engine *e);
-/* Whether anybody waits in the waiting line of any sale. */
-bool engine_has_waiting_entries(const struct engine *e);
 /* The cluster whose state it is: 16 bytes, all zero before COMMAND_INIT. */
 const uint8_t *engine_cluster_id(const struct engine *e);
 /* Distinguishes two foundings under one cluster id. It never changes after COMMAND_INIT, and is 0 only before. */

@@ -8,7 +8,7 @@ struct backup_health backup_health_of(const struct cluster_view *v)
     bool is_known = false;
     for (size_t i = 0; i < v->count; i++) {
         const Holdfast__NodeStatusResult *s = v->members[i].status;
-        if (s == NULL || !s->serves_backup) {
+        if (s == NULL) {
             continue;
         }
         is_known = is_known || s->ready;

@@ -11,6 +11,8 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "net/client/client_internal.h"
+#include "net/client/cluster_health.h"
+#include "proto/format.h"
 #include "proto/node/submit_frame.h"
 
 const char *client_outcome_name(enum client_outcome o)
@@ -158,6 +160,24 @@ static void count_orders(struct client *c, struct client_node *n,
     n->counts_orders = s->ready; /* one that replays its log applies old orders */
 }
 
+/* Only requests that name such a node, such as those for its status, go there. */
+static void refuse_outdated(struct client *c, struct client_node *n,
+                            const Holdfast__NodeStatusResult *s)
+{
+    static struct log_repeat repeat;
+    char why[CLUSTER_OUTDATED_SIZE];
+    if (!cluster_node_is_outdated(s, why)) {
+        return;
+    }
+    n->unverified = true;
+    if (c->leader == n) {
+        c->leader = NULL;
+    }
+    if (!c->silent) {
+        log_repeated(&repeat, LOG_LEVEL_ERROR, "%s", why);
+    }
+}
+
 static void learn_status(struct client *c, struct client_node *node,
                          const Holdfast__NodeStatusResult *s)
 {
@@ -169,7 +189,6 @@ static void learn_status(struct client *c, struct client_node *node,
     node->ready = s->ready;
     node->passes_on = s->passes_on;
     node->serves_backup = s->serves_backup;
-    node->paces_audit_log = s->paces_audit_log;
     node->startup_phase = s->startup_phase;
     node->startup_done = s->startup_done;
     node->startup_total = s->startup_total;
@@ -177,6 +196,7 @@ static void learn_status(struct client *c, struct client_node *node,
     if (!client_founding_check(c, node, s)) {
         return;
     }
+    refuse_outdated(c, node, s);
     c->format = s->format > c->format ? s->format : c->format;
     if (c->leader == node && !c->detour && s->role != ROLE_LEADER && s->term >= c->term) {
         c->leader = NULL; /* it lost the majority, and there may be nobody else who says so */
@@ -260,6 +280,7 @@ static void poll_node(struct client *c, struct client_node *n)
     request.body_case = HOLDFAST__REQUEST__BODY_NODE_STATUS;
     request.node_status = &body;
     body.knows_reports = true;
+    body.format_newest = FORMAT_NEWEST;
     if (c->report != NULL && !n->has_report) {
         body.report = client_report_pack(c);
     }
@@ -297,8 +318,7 @@ static void poll_response(struct client *c, struct client_node *n, uint64_t id, 
         n->revoked = false;
         learn_status(c, n, response->node_status);
     } else if (response != NULL && response->status == HOLDFAST__STATUS__STATUS_FORBIDDEN &&
-               !client_renew_hear(c, n, response->status, response->forbidden,
-                                  str_from(response->message)) &&
+               !client_renew_hear(c, n, response->status, response->forbidden) &&
                c->leader == NULL && !c->replaced) {
         n->unverified = false;   /* it executes nothing for us */
         client_set_leader(c, n); /* our credential was revoked: what waits is to hear it, too */

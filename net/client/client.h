@@ -164,8 +164,6 @@ enum client_outcome client_submit(struct client *c, struct client_submit *req, c
  * Empty: only the command was refused. */
 const char *client_refusal(const struct client *c);
 
-/* How a node's message ends when the credential was revoked. Older programs have only this, and not Response.forbidden. */
-#define CLIENT_REVOKED_WORDS "was revoked"
 /* The name of this client's credential if a node says that it was revoked, else NULL. */
 const char *client_revoked(const struct client *c);
 

@@ -272,8 +272,7 @@ void client_call_response(struct client *c, struct client_node *node, uint64_t i
         req->maybe = true;
         retry(c, req, CLIENT_BUSY_RETRY_MAX_MS);
     } else if (response->status == HOLDFAST__STATUS__STATUS_BUSY ||
-               client_renew_hear(c, node, response->status, response->forbidden,
-                                 str_from(response->message))) {
+               client_renew_hear(c, node, response->status, response->forbidden)) {
         retry(c, req, client_retry_ms(response->retry_after_ms));
     } else if (response->status == HOLDFAST__STATUS__STATUS_NOT_LEADER &&
                req->target == CLIENT_TARGET_LEADER) {

@@ -4,7 +4,7 @@
  * Each founding draws a random number that is part of the replicated state, and nodes report it as founding_id. It is the
  * same on every node that has any state, however far behind, so a difference is never a matter of timing. The clients of
  * a gateway keep the first one that a leader reports. From then on, requests go only to nodes that have reported it on
- * their present link, or that are too old to report any. A client that acts alone keeps none. */
+ * their present link. A client that acts alone keeps none. */
 #include <string.h>
 
 #include "base/log.h"

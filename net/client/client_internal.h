@@ -77,7 +77,7 @@ struct client_node {
     uint64_t mark_ms;
     uint64_t lacks;   /* a read waited in vain for this index: no reader until it is applied */
     uint64_t quit_ms; /* a read was left unanswered: no reader until it is heard after that */
-    bool ready, passes_on, serves_backup, paces_audit_log;
+    bool ready, passes_on, serves_backup;
     uint32_t startup_phase;
     uint64_t startup_done, startup_total;
 };
@@ -204,8 +204,8 @@ void client_renew_closed(struct client *c, struct client_node *n, const struct l
 void client_renew_stop(struct client_node *n); /* closes both */
 /* Takes note if this answer says that the credential was revoked. True: that was an earlier credential, so the request
  * is to be sent again. */
-bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status, uint32_t forbidden,
-                       struct str message);
+bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status,
+                       uint32_t forbidden);
 
 /* client_report.c */
 /* Every node gets the report again with its next poll. */

@@ -130,20 +130,10 @@ void client_renew_stop(struct client_node *n)
 
 /* ---- revoked ---- */
 
-static bool is_revoked(uint32_t forbidden, struct str message)
+bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status, uint32_t forbidden)
 {
-    if (forbidden != HOLDFAST__FORBIDDEN__FORBIDDEN_UNSPECIFIED) {
-        return forbidden == HOLDFAST__FORBIDDEN__FORBIDDEN_REVOKED;
-    }
-    const size_t len = strlen(CLIENT_REVOKED_WORDS); /* an older node */
-    return message.len >= len &&
-           memcmp(message.ptr + message.len - len, CLIENT_REVOKED_WORDS, len) == 0;
-}
-
-bool client_renew_hear(struct client *c, struct client_node *n, uint32_t status, uint32_t forbidden,
-                       struct str message)
-{
-    if (status != HOLDFAST__STATUS__STATUS_FORBIDDEN || !is_revoked(forbidden, message)) {
+    if (status != HOLDFAST__STATUS__STATUS_FORBIDDEN ||
+        forbidden != HOLDFAST__FORBIDDEN__FORBIDDEN_REVOKED) {
         return false;
     }
     if (c->reads_replaced_link) {

@@ -109,13 +109,10 @@ static bool is_same_author(const struct command_author *a, const struct command_
 }
 
 /* Takes as many queued commands as one frame holds, from the head. Returns how many, and their
- * size. A frame has one author. A leader that does not pace the audit log gets such commands one by one, or its ring of
- * entries would overflow before they are copied. */
+ * size. A frame has one author. */
 static uint32_t measure_frame(const struct client *c, size_t *commands_size, uint64_t *deadline_ms)
 {
     const struct command_author *author = TAILQ_FIRST(&c->queue)->author;
-    const uint32_t count_max =
-        author == NULL || c->leader->paces_audit_log ? CLIENT_FRAME_COMMANDS_MAX : 1;
     const size_t size_max = CLIENT_FRAME_BYTES_MAX - SUBMIT_REQUEST_HEAD_MAX -
                             (author != NULL ? REQUEST_AUTHOR_SIZE_MAX : 0);
     uint32_t count = 0;
@@ -125,7 +122,7 @@ static uint32_t measure_frame(const struct client *c, size_t *commands_size, uin
     TAILQ_FOREACH(r, &c->queue, beside)
     {
         size_t size = submit_request_command_size(r->size);
-        if (count == count_max || !is_same_author(r->author, author) ||
+        if (count == CLIENT_FRAME_COMMANDS_MAX || !is_same_author(r->author, author) ||
             *commands_size + size > size_max) {
             break;
         }
@@ -303,7 +300,7 @@ void client_submit_response(struct client *c, struct client_node *node, uint64_t
     if (r.status == HOLDFAST__STATUS__STATUS_NOT_LEADER) {
         client_not_leader(c, node, r.leader_id);
     }
-    if (client_renew_hear(c, node, r.status, r.forbidden, r.message)) {
+    if (client_renew_hear(c, node, r.status, r.forbidden)) {
         r.status = HOLDFAST__STATUS__STATUS_BUSY; /* nothing happened, and the next link will do */
     }
     bool forbidden = r.status == HOLDFAST__STATUS__STATUS_FORBIDDEN;

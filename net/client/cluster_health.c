@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/advice.h"
-#include "proto/command/capacity.h"
+#include "proto/format.h"
 
 #define LAG_MAX_MS 30000 /* PostgreSQL that is further behind needs somebody */
 #define SILENT_MS  2000  /* a write to the log that takes longer has stalled */
@@ -46,6 +46,28 @@ void cluster_find_leader(struct cluster_view *v)
     }
 }
 
+bool cluster_node_is_outdated(const Holdfast__NodeStatusResult *s,
+                              char why[static CLUSTER_OUTDATED_SIZE])
+{
+    if (s->format_newest != 0 && s->format_newest < FORMAT_SERVED) {
+        snprintf(why, CLUSTER_OUTDATED_SIZE,
+                 "node %" PRIu64 " runs release 0.6.0 or earlier: stop all nodes, and start them "
+                 "with this release (docs/operations/upgrade.md)",
+                 s->id);
+        return true;
+    }
+    /* A later release raises the format by itself. */
+    if (s->role == LEADER && s->format != 0 && s->format < FORMAT_SERVED &&
+        s->format_newest == FORMAT_SERVED) {
+        snprintf(why, CLUSTER_OUTDATED_SIZE,
+                 "node %" PRIu64 " runs release 0.7.0 on data in format %" PRIu32
+                 ": restart the nodes with this release (docs/operations/upgrade.md)",
+                 s->id, s->format);
+        return true;
+    }
+    return false;
+}
+
 static void judge_disk(struct judgement *j, const Holdfast__NodeStatusResult *s)
 {
     if (s->disk_low) {
@@ -67,6 +89,10 @@ static void judge_node(struct judgement *j, const struct cluster_member *m,
         add(j, "node %" PRIu64 " does not answer: start it, or check its address and root key",
             m->id);
         return;
+    }
+    char why[CLUSTER_OUTDATED_SIZE];
+    if (cluster_node_is_outdated(s, why)) {
+        add(j, "%s", why);
     }
     if (!s->ready) {
         add(j, "node %" PRIu64 " is not ready", m->id);
@@ -225,7 +251,7 @@ static void name_smaller(const struct cluster_view *v, const char *limit, uint64
 static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l,
                        cluster_problem_cb tell, void *ctx)
 {
-    char smaller[128], when[176], text[288], name[32];
+    char smaller[128], text[288], name[32];
     uint64_t room = 0;
     for (size_t i = 0; i < v->count; i++) {
         uint64_t of_member = room_of(&v->members[i], l->name);
@@ -239,18 +265,13 @@ static void warn_raise(const struct cluster_view *v, const Holdfast__LimitUse *l
         *at = '-';
     }
     name_smaller(v, l->name, room, smaller, sizeof smaller);
-    bool is_events = strcmp(l->name, engine_limit_name(LIMIT_EVENTS)) == 0;
-    uint32_t format = engine_limit_raise_format(is_events ? LIMIT_EVENTS : LIMIT_SKUS);
-    if (smaller[0] != '\0') {
-        snprintf(when, sizeof when, "once these were restarted with it, too: %s", smaller);
-    } else if (v->leader->format < format) {
-        snprintf(when, sizeof when, "with data format %" PRIu32 ": holdfastctl cluster format",
-                 format);
-    } else {
+    if (smaller[0] == '\0') {
         return; /* it is about to be */
     }
-    snprintf(text, sizeof text, "%s goes up from %" PRIu64 " to %" PRIu64 " %s", name, l->max, room,
-             when);
+    snprintf(text, sizeof text,
+             "%s goes up from %" PRIu64 " to %" PRIu64
+             " once these were restarted with it, too: %s",
+             name, l->max, room, smaller);
     tell(ctx, text);
 }
 

@@ -49,4 +49,9 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
 /* Tells what will need somebody soon, in the same way: the cluster is as healthy as it was. */
 void cluster_warn(const struct cluster_view *v, cluster_problem_cb tell, void *ctx);
 
+/* Whether the node's release cannot serve this program. If so, it writes the reason and the step to take. */
+#define CLUSTER_OUTDATED_SIZE 160
+bool cluster_node_is_outdated(const Holdfast__NodeStatusResult *s,
+                              char why[static CLUSTER_OUTDATED_SIZE]);
+
 #endif

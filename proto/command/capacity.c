@@ -1,7 +1,6 @@
 #include "proto/command/capacity.h"
 
 #include "base/check.h"
-#include "proto/format_rules.h"
 
 const char *engine_limit_name(enum engine_limit l)
 {
@@ -10,11 +9,6 @@ const char *engine_limit_name(enum engine_limit l)
         "orders_max",  "idempotency_max", "leases_max", "events_max", "payments_to_return",
         "sale_changes"};
     return (unsigned)l < ARRAY_COUNT(names) ? names[l] : "unknown";
-}
-
-uint32_t engine_limit_raise_format(enum engine_limit l)
-{
-    return l == LIMIT_EVENTS ? rule_format(RULE_EVENTS_MAX_CAN_GROW) : 3;
 }
 
 uint32_t command_limits_get(const struct command_limits *l, enum engine_limit which)

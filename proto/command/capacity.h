@@ -22,8 +22,6 @@ enum engine_limit {
     LIMIT_SALE_CHANGES = 10, /* not yet persisted: BACKLOG_FULL, never a detail of CAPACITY */
 };
 const char *engine_limit_name(enum engine_limit l); /* "orders_max" */
-/* Those from LIMIT_SKUS to LIMIT_EVENTS can be raised. Returns the data format that this needs. */
-uint32_t engine_limit_raise_format(enum engine_limit l);
 
 /* Agreed by all replicas: part of the replicated state. Those from skus_max to events_max stand in the order of enum
  * engine_limit. */

@@ -317,6 +317,7 @@ struct command {
         } persist_ack;
         struct {
             uint32_t format; /* above FORMAT_INITIAL */
+            bool makes_room; /* events-max grows if the raise's own events do not fit */
         } format_raise;
         struct command_limits limits_raise; /* only the capacities; events_max may be 0 */
         struct command_recall order_recall;

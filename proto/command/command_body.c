@@ -20,8 +20,25 @@
 #define LOW_UNITS_NOT_SET (-1)
 /* An ORDER_REPLACE has the price there, or, below zero, this and the mask. */
 #define REPLACE_HAS_MASK (1ull << 63)
+/* In the format of a FORMAT_RAISE. A program that does not know this bit sees an unknown format, and stops. */
+#define RAISE_MAKES_ROOM (1u << 31)
 
 /* ---- what bodies are made of ---- */
+
+static void code_format_raise(struct codec *c, struct command *p)
+{
+    uint32_t coded = 0;
+    if (!c->reading) {
+        code_only_if(c, p->format_raise.format < RAISE_MAKES_ROOM);
+        coded = p->format_raise.format | (p->format_raise.makes_room ? RAISE_MAKES_ROOM : 0);
+    }
+    code_u32(c, &coded, 0, UINT32_MAX);
+    if (c->reading) {
+        p->format_raise.format = coded & ~RAISE_MAKES_ROOM;
+        p->format_raise.makes_room = (coded & RAISE_MAKES_ROOM) != 0;
+    }
+    code_rule(c, p->format_raise.format > FORMAT_INITIAL);
+}
 
 bool command_code_texts(struct codec *c, struct str texts[static ORDER_TEXT_COUNT])
 {
@@ -577,7 +594,7 @@ void command_code_body(struct codec *c, struct command *p)
     case COMMAND_DIGEST_MARK:
         return;
     case COMMAND_FORMAT_RAISE:
-        code_u32(c, &p->format_raise.format, FORMAT_INITIAL + 1, UINT32_MAX);
+        code_format_raise(c, p);
         return;
     case COMMAND_ORDER_RECALL:
         p->newer_bits |= command_code_recall(c, &p->order_recall) ? 1 : 0;

@@ -4,6 +4,7 @@
  * command is in the log nevertheless, as the recall of a row that was changed by hand can be. */
 #include "proto/command/command_internal.h"
 #include "proto/format.h"
+#include "proto/format_rules.h"
 
 /* Who checks a row. Released engines let some commands and fields pass, and their decisions are final. LEADER marks those. It
  * has no effect on a format after LENIENT_FORMAT_MAX, so the engine does check a new option of a sale. */
@@ -99,7 +100,7 @@ static uint32_t further_texts_format(const struct str texts[static ORDER_TEXT_CO
 
 static uint32_t limits_format(const struct command_limits *raised)
 {
-    return raised->events_max != 0 ? engine_limit_raise_format(LIMIT_EVENTS) : FORMAT_INITIAL;
+    return raised->events_max != 0 ? rule_format(RULE_EVENTS_MAX_CAN_GROW) : FORMAT_INITIAL;
 }
 
 static bool is_checked(enum checker checker, uint32_t format, bool is_engine)

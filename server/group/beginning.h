@@ -1,35 +1,31 @@
-/* beginning: the first entry of a new cluster's log, which says its limits and its data format.
+/* beginning: the log entry that a leader needs before it can serve.
  *
- * What it owns: in which format a cluster begins: the newest released one. What it refuses: to raise
- * the format of a cluster that exists; an administrator does that (settings.h).
+ * What it owns: the first entry of a new cluster, and the raise of data in a format below FORMAT_SERVED. Commands that are
+ * queued meanwhile wait behind that entry. Neither case asks PostgreSQL: events wait in memory until it can store them.
  *
- *     this node leads, and there is no state
- *       → every member has said which formats it reads, or BEGINNING_MEMBERS_MS are over
- *       → every database has the migrations of the format, or BEGINNING_DATABASE_MS are over
- *       → COMMAND_INIT and COMMAND_FORMAT_RAISE, as one entry
+ *     no state          every member has said which formats it reads, or BEGINNING_MEMBERS_MS are over
+ *                       -> COMMAND_INIT, COMMAND_FORMAT_RAISE to the newest released format that they read
+ *     an older format   -> COMMAND_FORMAT_RAISE to FORMAT_SERVED, and COMMAND_HOLD_SET after a rollback
  *
- * COMMAND_INIT makes FORMAT_INITIAL on every program. The raise is in the same entry, so no crash can
- * come between the two.
+ * The commands share one entry, so no crash can come between them. COMMAND_INIT makes FORMAT_INITIAL in every release. The raise
+ * is a log entry and not an offline step, because its index enters the state.
  *
- * Failure modes: a member reads older formats only, or a database lacks migrations or does not answer: the cluster
- * begins in the newest format that all can do, and the log says what to do. A member that was not
- * heard counts as one of this release: if it is older, its peers refuse it when it comes.
- * Leadership is lost: the next leader begins from the start. */
+ * Failure modes: a member that was not heard counts as one of this release; if it is older, its peers refuse it when it
+ * connects. Leadership is lost: the next leader begins again. */
 #ifndef SERVER_GROUP_BEGINNING_H
 #define SERVER_GROUP_BEGINNING_H
 
 #include "server/group/group.h"
 
-#define BEGINNING_MEMBERS_MS  1000
-#define BEGINNING_DATABASE_MS 10000
+#define BEGINNING_MEMBERS_MS 1000
 
 struct beginning *beginning_create(struct group *g);
 void beginning_destroy(struct beginning *b);
 
-/* Each turn of a leader that serves and has no state. True: the first entry is on its way, and
- * commands may follow. */
+/* Call it in each turn of a ready leader that has no state, or one below FORMAT_SERVED. Returns whether the entry is on its
+ * way, so that commands may follow. */
 bool beginning_turn(struct beginning *b, uint64_t now_ms);
-/* This node does not lead any more, or has just begun to. */
+/* Call it when this node begins or ceases to lead, and when its queued commands are dropped. */
 void beginning_reset(struct beginning *b);
 
 #endif

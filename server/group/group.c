@@ -24,6 +24,7 @@
 #include "server/group/chunk_source.h"
 #include "server/group/copies/audit_copy.h"
 #include "server/group/copies/draw_copy.h"
+#include "server/group/format_raise.h"
 #include "server/group/holds/hold.h"
 #include "server/group/holds/two_histories.h"
 #include "server/group/holds/withheld_import.h"
@@ -69,7 +70,6 @@ static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *dat
     }
     if (was_on_hold && !hold_is_on(g)) {
         log_info("the hold has ended: orders are accepted");
-        hold_update_queue(g);
     }
     g->host.clock->heard(g->host.clock_ctx, batch.leader_time_ms, fresh, begun_ns);
     g->applied_index = index;
@@ -119,8 +119,6 @@ static void role_changed_hook(void *ctx, enum replica_role role, bool ready, uin
     if (role != REPLICA_LEADER) {
         submit_queue_fail(g->queue);
         beginning_reset(g->beginning);
-    } else {
-        hold_update_queue(g);
     }
     if (leads && !same_leadership && !g->ended) {
         log_info("leading term=%llu", (unsigned long long)term);
@@ -218,14 +216,20 @@ static bool propose_own_cb(void *ctx, const struct command *command)
 {
     struct group *g = ctx;
     CHECK(command_format(command) <= group_format(g));
-    return g->role == REPLICA_LEADER && g->ready && group_propose_own(g, command);
+    return g->role == REPLICA_LEADER && g->ready && !group_awaits_raise(g) &&
+           group_propose_own(g, command);
 }
 
 /* ---- what others ask ---- */
 
 uint32_t group_format(const struct group *g)
 {
-    return engine_initialized(g->engine) ? (uint32_t)engine_format(g->engine) : FORMAT_INITIAL;
+    return format_max((uint32_t)engine_format(g->engine), FORMAT_SERVED);
+}
+
+bool group_awaits_raise(const struct group *g)
+{
+    return engine_initialized(g->engine) && engine_format(g->engine) < FORMAT_SERVED;
 }
 
 bool group_member_address(const struct group *g, uint64_t id,
@@ -312,8 +316,8 @@ static int judge_format(const struct engine_block *block)
     uint64_t format = engine_block_format(block);
     if (format > FORMAT_NEWEST || (format != 0 && format < FORMAT_OLDEST)) {
         log_error("this state is of format %llu, and this program (" HOLDFAST_VERSION
-                  ") reads formats %u to %u. Nothing was changed. Run the version that wrote it, "
-                  "or one release before or after",
+                  ") reads formats %u to %u. Nothing was changed. Run the release that wrote it, "
+                  "or a later one",
                   (unsigned long long)format, FORMAT_OLDEST, FORMAT_NEWEST);
         return -1;
     }
@@ -361,9 +365,8 @@ static void let_time_pass(struct group *g)
         return;
     }
     uint64_t idle_ms = uv_now(g->loop) - g->idle_batch_ms;
-    if (hold_is_on(g)
-            ? hold_wants_idle_batch(g, idle_ms)
-            : engine_next_due_ms(g->engine) <= now_cb(g) || idle_ms >= NODE_IDLE_BATCH_MS) {
+    if (idle_ms >= NODE_IDLE_BATCH_MS ||
+        (!hold_is_on(g) && engine_next_due_ms(g->engine) <= now_cb(g))) {
         submit_queue_tick(g->queue);
     }
 }
@@ -377,9 +380,8 @@ void group_turn(struct group *g, bool draining)
     bool serves = g->role == REPLICA_LEADER && g->ready &&
                   g->host.clock->ready(g->host.clock_ctx) &&
                   !two_histories_is_undecided(g->histories);
-    if (serves && !engine_initialized(g->engine)) {
-        serves = beginning_turn(
-            g->beginning, uv_now(g->loop)); /* what clients send waits behind the first entry */
+    if (serves && engine_format(g->engine) < FORMAT_SERVED) {
+        serves = beginning_turn(g->beginning, uv_now(g->loop));
     }
     uint64_t wait_ns = submit_queue_dispatch(g->queue, serves);
     if (wait_ns > 0) {
@@ -419,6 +421,7 @@ void group_tick(struct group *g, uint64_t now_ms, bool draining)
     if (!g->ended) {
         two_histories_tick(g->histories, now_ms);
         withheld_import_tick(g->withheld, now_ms);
+        format_raise_tick(g->format_raise, now_ms);
         audit_copy_tick(g->audit_copy, now_ms);
         draw_copy_tick(g->draw_copy, now_ms);
     }
@@ -461,6 +464,7 @@ struct group *group_create(uv_loop_t *loop, const struct group_config *config,
     g->members = members_create(g);
     g->settings = settings_create(g);
     g->beginning = beginning_create(g);
+    g->format_raise = format_raise_create(g);
     g->histories = two_histories_create(g);
     g->withheld = withheld_import_create(g);
     CHECK(fine_timer_init(&g->pace, loop) == 0);
@@ -547,6 +551,7 @@ static void handle_closed_cb(uv_handle_t *handle)
     audit_copy_destroy(g->audit_copy);
     draw_copy_destroy(g->draw_copy);
     beginning_destroy(g->beginning);
+    format_raise_destroy(g->format_raise);
     two_histories_destroy(g->histories);
     withheld_import_destroy(g->withheld);
     free(g);

@@ -70,6 +70,8 @@ struct group_host {
     void *clock_ctx;
     void (*settled)(void *ctx);                            /* as in struct replica_hooks */
     void (*answered)(void *ctx, struct submit_work *work); /* as in struct submit_queue_callbacks */
+    /* Whether a connected gateway or backup service cannot read the format. If so, it writes which one. */
+    bool (*find_older_service)(void *ctx, uint32_t format, char *name, size_t size);
     void *ctx;
 };
 
@@ -86,6 +88,7 @@ struct settings;
 struct two_histories;
 struct withheld_import;
 struct beginning;
+struct format_raise;
 struct installs;
 struct chunk_source;
 
@@ -128,6 +131,7 @@ struct group {
     struct members *members;
     struct settings *settings;
     struct beginning *beginning;
+    struct format_raise *format_raise;
     struct two_histories *histories;
     struct withheld_import *withheld;
 
@@ -173,6 +177,7 @@ int group_join(struct group *g, struct group_state *state);
  *     settings            the same for settings of the cluster
  *     two_histories       whether PostgreSQL has another history of this cluster
  *     withheld_import     the withheld units of an older format, after a raise
+ *     format_raise        the raise to a newer data format, once everything reads it
  *     audit_copy          new entries of the audit log go to PostgreSQL
  *     draw_copy           so do the sealed lists of draws
  *     group_turn
@@ -194,8 +199,10 @@ void group_close(struct group *g, void (*closed)(void *ctx), void *ctx);
 struct command;
 bool group_propose_own(struct group *g, const struct command *command);
 
-/* The format in force: what may be proposed (proto/format.h). */
+/* The format in which commands are applied, and thus what may be proposed (proto/format.h). At least FORMAT_SERVED. */
 uint32_t group_format(const struct group *g);
+/* Whether the state is in a format below FORMAT_SERVED. Until a leader has raised it, commands and reads get BUSY. */
+bool group_awaits_raise(const struct group *g);
 /* Where a member listens for us, by the newest configuration, else by config.members. False: nobody
  * knows. */
 bool group_member_address(const struct group *g, uint64_t id,

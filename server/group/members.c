@@ -382,33 +382,6 @@ static const char *parse_request(const Holdfast__Request *request, struct member
                                                           : NULL;
 }
 
-/* Programs of format 1 cannot reach a member by its name: they would go on without it. Returns the id
- * of one that is such a program, or that has not said what it is; 0: all can. */
-static uint64_t find_without_names(const struct group *g, const char *address)
-{
-    const uint32_t since = 2;
-    if (group_format(g) >= since) {
-        return 0; /* all do, also one that is dead and cannot be asked */
-    }
-    char raft[REPLICA_ENDPOINT_SIZE], node[REPLICA_ENDPOINT_SIZE], host[ADDRESS_HOST_SIZE];
-    uint16_t port;
-    replica_address_raft(address, raft);
-    replica_address_node(address, node);
-    if (address_parse(raft, host, &port) == 0 && address_is_numeric(host) &&
-        address_parse(node, host, &port) == 0 && address_is_numeric(host)) {
-        return 0;
-    }
-    struct replica_info info;
-    replica_get_info(g->replica, &info);
-    for (size_t i = 0; i < info.peers_count; i++) {
-        const struct replica_peer_info *peer = &info.peers[i];
-        if (peer->member.id != g->config.id && peer->formats.newest < since) {
-            return peer->member.id;
-        }
-    }
-    return 0;
-}
-
 void members_request(struct members *m, struct requester *from, const Holdfast__Request *request)
 {
     struct group *g = m->group;
@@ -424,18 +397,6 @@ void members_request(struct members *m, struct requester *from, const Holdfast__
     }
     if (m->change != NULL) {
         group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_BUSY, "");
-        return;
-    }
-    uint64_t older = parsed.kind == CHANGE_ADD || parsed.kind == CHANGE_MOVE
-                         ? find_without_names(g, parsed.member.address)
-                         : 0;
-    if (older != 0) {
-        char message[MESSAGE_SIZE];
-        snprintf(message, sizeof message,
-                 "node %" PRIu64 " is not connected, or its version knows numeric addresses only: "
-                 "start or upgrade it first, or give numeric addresses",
-                 older);
-        group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_REFUSED, message);
         return;
     }
     uint64_t now_ms = uv_now(g->loop);

@@ -47,7 +47,6 @@ enum recall_state { RECALL_FREE, RECALL_WANTED, RECALL_READING, RECALL_PROPOSED,
 struct recall {
     struct recalls *owner;
     enum recall_state state;
-    enum archive_detail detail; /* with which it is read */
     uint64_t order;
     uint64_t read_index; /* it was not in memory then, and is read after it */
     uint64_t asked_ms;   /* when a command last came for it */
@@ -243,15 +242,6 @@ bool recalls_hold(struct recalls *r, const struct command *c)
 
 /* ---- proposing ---- */
 
-/* What a recall carries in the format that is in force. */
-static enum archive_detail detail_needed(const struct engine *e)
-{
-    if (engine_format(e) >= 9) {
-        return DETAIL_SHELF;
-    }
-    return engine_format(e) >= 5 ? DETAIL_CONSUMED : DETAIL_PLAIN;
-}
-
 /* Returns false when the row is none that an order can have left. */
 static bool make_command(const struct recall *x, const struct archive_answer *answer,
                          struct command *c)
@@ -274,9 +264,6 @@ static bool make_command(const struct recall *x, const struct archive_answer *an
     }
     for (uint32_t i = 0; i < o->lines_count && o->status != ORDER_PAID; i++) {
         o->lines[i].refunded = 0;
-    }
-    for (uint32_t i = 0; i < o->lines_count && x->detail < DETAIL_SHELF; i++) {
-        o->lines[i].shipped = 0;
     }
     return o->status != ORDER_NONE;
 }
@@ -357,8 +344,6 @@ static void read_cb(void *ctx, struct archive_answer *answer)
                is_stranger(str_from(x->asker), answer->orders[0].user)) {
         note_owner(x->owner, x->order, answer->orders[0].user);
         x->state = RECALL_FREE;
-    } else if (!x->of_user && x->detail != detail_needed(g->engine)) {
-        want(x); /* the format was raised since it was read */
     } else if (answer->outcome == ARCHIVE_FOUND && would_jump_queue(x)) {
         wait_for_room(x);
     } else {
@@ -388,10 +373,9 @@ static void start_read(struct recalls *r, struct recall *x)
         user_totals_read(&x->totals, g, read_cb, x);
         return;
     }
-    x->detail = detail_needed(g->engine);
     archive_get_order(g->archive, x->order,
-                      engine_events_acked(g->engine, order_id_shard(x->order)), x->detail, read_cb,
-                      x);
+                      engine_events_acked(g->engine, order_id_shard(x->order)), DETAIL_SHELF,
+                      read_cb, x);
 }
 
 static bool is_still_wanted(const struct recall *x)

@@ -3,9 +3,9 @@
  * of a restored cluster (hold.h).
  *
  * What it owns: the one request that is under way here, and the rules that need more than the state
- * machine knows: every member must have said that its program reads the new format, every database
+ * machine knows: every member and connected service must read the new format, every database
  * must have the migrations that it needs, and a cluster without a database must have none
- * configured. What it refuses: to change anything by itself.
+ * configured. What it refuses: to change anything by itself; format_raise.h has the automatic raise.
  *
  *     asked ──judged──▶ databases asked (a raise) ──▶ command proposed ──applied──▶ OK
  *       └──cannot be────────┴──▶ REFUSED, with the reason
@@ -24,7 +24,7 @@
 #include "engine/state/status.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
-#include "proto/format_rules.h"
+#include "server/group/format_raise.h"
 #include "server/group/holds/hold.h"
 #include "storage/postgres/schema/schema_look.h"
 
@@ -42,29 +42,6 @@ struct settings {
     uint64_t deadline_ms;
 };
 
-/* Says which members cannot read the format; false: all can. */
-static bool find_older(const struct group *g, uint32_t format, char *out, size_t size)
-{
-    struct replica_info info;
-    int used = 0;
-    replica_get_info(g->replica, &info);
-    for (size_t i = 0; i < info.peers_count; i++) {
-        const struct replica_peer_info *p = &info.peers[i];
-        if (p->member.id == g->config.id || p->formats.newest >= format) {
-            continue;
-        }
-        char reads[48] = "has not reported its version yet";
-        if (p->formats.newest != 0) {
-            snprintf(reads, sizeof reads, "reads formats up to %u", p->formats.newest);
-        }
-        if ((size_t)used < size) {
-            used += snprintf(out + used, size - (size_t)used, "%snode %" PRIu64 " %s",
-                             used > 0 ? ", " : "", p->member.id, reads);
-        }
-    }
-    return used > 0;
-}
-
 static void finish(struct settings *r, Holdfast__Status status, const char *message)
 {
     struct requester *requester = r->requester;
@@ -78,36 +55,19 @@ static void finish(struct settings *r, Holdfast__Status status, const char *mess
 /* What is refused before anything happens; false: go on. */
 static bool refuse_format(const struct settings *r, uint32_t format, char *message, size_t size)
 {
-    char older[MESSAGE_SIZE / 2];
-    if (format > FORMAT_NEWEST || format <= FORMAT_INITIAL) {
+    if (format > FORMAT_NEWEST || format == 0) {
         snprintf(message, size, "this program reads formats %u to %u", FORMAT_OLDEST,
                  FORMAT_NEWEST);
         return true;
     }
-    /* Commands that settle losses could be logged in the old form and applied in the new one. */
-    if (hold_is_on(r->group) && format_has_rule(format, RULE_RECOVERY_STATE_IS_EXPLICIT)) {
-        snprintf(message, size,
-                 "the cluster is on hold: finish the recovery that holdfastctl status names, then "
-                 "try again");
-        return true;
-    }
-    if (find_older(r->group, format, older, sizeof older)) {
-        snprintf(
-            message, size,
-            "%s: upgrade and start it, or remove it (holdfastctl member remove), then try again",
-            older);
-        return true;
-    }
-    return false;
+    return format_raise_find_obstacle(r->group, format, message, size) != RAISE_POSSIBLE;
 }
 
 static bool refuse_database(const struct settings *r, bool none, char *message, size_t size)
 {
     const struct group *g = r->group;
     const char *why = NULL;
-    if (group_format(g) < 2) {
-        why = "this needs data format 2: see holdfastctl cluster format";
-    } else if (!engine_can_set_database(g->engine, none)) {
+    if (!engine_can_set_database(g->engine, none)) {
         why = none ? "PostgreSQL already stores events and archived orders of this cluster, so the "
                      "cluster can no longer run without it"
                    : "this cluster has run without storing its orders, so a database cannot be "
@@ -120,7 +80,7 @@ static bool refuse_database(const struct settings *r, bool none, char *message, 
     return why != NULL;
 }
 
-/* hold_end makes the command that is proposed for it, which depends on the format. */
+/* hold_end makes the command that is proposed for it. */
 static bool ends_hold(const struct command *c)
 {
     return c->kind == COMMAND_HOLD_SET;
@@ -173,7 +133,7 @@ static void ask_databases(struct settings *r, uint64_t now_ms)
         uint32_t format = r->change.format_raise.format;
         char message[MESSAGE_SIZE];
         r->look = NULL;
-        if (seen.format < format) {
+        if (seen.why[0] != '\0') {
             finish(r, HOLDFAST__STATUS__STATUS_REFUSED, seen.why);
         } else if (refuse_format(r, format, message, sizeof message)) { /* a new member */
             finish(r, HOLDFAST__STATUS__STATUS_REFUSED, message);
@@ -206,6 +166,10 @@ void settings_request(struct settings *r, struct requester *from, const Holdfast
     char message[MESSAGE_SIZE] = "";
     if (g->role != REPLICA_LEADER || !g->ready) {
         group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_NOT_LEADER, "");
+        return;
+    }
+    if (group_awaits_raise(g)) {
+        group_respond_status(g, from, request->id, HOLDFAST__STATUS__STATUS_BUSY, "");
         return;
     }
     if (is_in_force(g, &c) && !(raise && c.format_raise.format == 0)) {

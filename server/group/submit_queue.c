@@ -20,15 +20,6 @@
 _Static_assert(SUBMIT_IN_FLIGHT_MAX + SUBMIT_RESERVED < SUBMIT_BATCHES_MAX,
                "there is room to queue");
 
-#define FILLER_ROOM ((size_t)BATCH_COMMANDS_MAX * (sizeof(uint32_t) + SUBMIT_FILLER_SIZE_MAX))
-_Static_assert(FILLER_ROOM + COMMAND_SIZE_MAX + 64 <= BATCH_SIZE_MAX,
-               "any command fits into a batch that is filled up");
-
-struct filler {
-    uint8_t command[SUBMIT_FILLER_SIZE_MAX];
-    size_t size; /* 0: none */
-};
-
 struct slot {
     struct submit_work *work; /* NULL: the node's own command */
     uint32_t position;
@@ -39,7 +30,6 @@ struct batch {
     struct batch *next;
     struct replica_submit submit;
     struct batch_builder builder;
-    struct filler filler;
     uint32_t replied;
     uint64_t proposed_ns;
     struct submit_times times; /* submit.times, if somebody asks */
@@ -57,7 +47,6 @@ struct submit_queue {
     void *ctx;
     struct list unused, queued, in_flight;
     struct batch *batches;
-    struct filler filler;
     struct submit_queue_stats stats;
     double drain_per_ms; /* commands answered, averaged over batches */
     uint64_t drained_ns;
@@ -134,28 +123,8 @@ static struct batch *take_unused(struct submit_queue *q, uint32_t leave)
     list_remove(&q->unused, b);
     b->replied = 0;
     b->submit.times = NULL;
-    b->filler = q->filler;
-    batch_begin(&b->builder, b->data, sizeof b->data - (b->filler.size > 0 ? FILLER_ROOM : 0));
+    batch_begin(&b->builder, b->data, sizeof b->data);
     return b;
-}
-
-void submit_queue_set_filler(struct submit_queue *q, const void *command, size_t size)
-{
-    CHECK(size <= sizeof q->filler.command);
-    memcpy(q->filler.command, command, size);
-    q->filler.size = size;
-}
-
-static void fill_up(struct batch *b)
-{
-    if (b->filler.size == 0) {
-        return;
-    }
-    b->builder.capacity = sizeof b->data;
-    while (b->builder.count < BATCH_COMMANDS_MAX) {
-        CHECK(batch_add(&b->builder, b->filler.command, b->filler.size));
-        b->slots[b->builder.count - 1] = (struct slot){NULL, 0};
-    }
 }
 
 static bool add(struct submit_queue *q, struct submit_work *work, uint32_t position,
@@ -326,7 +295,6 @@ void submit_queue_fail(struct submit_queue *q)
 /* Moves the batch to `in flight` if it was accepted. */
 static enum replica_status propose(struct submit_queue *q, struct batch *b)
 {
-    fill_up(b);
     size_t size = batch_end(&b->builder, q->callbacks.now_ms(q->ctx));
     b->proposed_ns = q->callbacks.monotonic_ns(q->ctx);
     uint32_t count = b->builder.count;
@@ -342,7 +310,7 @@ static enum replica_status propose(struct submit_queue *q, struct batch *b)
         return status;
     }
     q->crowd -= q->crowd / 8;
-    q->crowd = here > q->crowd && b->filler.size == 0 ? here : q->crowd;
+    q->crowd = here > q->crowd ? here : q->crowd;
     q->paced_ns = b->proposed_ns + SUBMIT_PACE_NS;
     histogram_add(&q->stats.batch_commands, count);
     return REPLICA_OK;

@@ -29,11 +29,10 @@
 
 #define SUBMIT_IN_FLIGHT_MAX 8 /* batches proposed and not yet applied */
 /* in memory: filling, waiting and in flight; 64 KiB of commands each */
-#define SUBMIT_BATCHES_MAX     64
-#define SUBMIT_RESERVED        4 /* of those for the node's own commands */
-#define SUBMIT_RUSH_COMMANDS   16
-#define SUBMIT_PACE_NS         3000000u
-#define SUBMIT_FILLER_SIZE_MAX 7
+#define SUBMIT_BATCHES_MAX   64
+#define SUBMIT_RESERVED      4 /* of those for the node's own commands */
+#define SUBMIT_RUSH_COMMANDS 16
+#define SUBMIT_PACE_NS       3000000u
 
 /* Commands that are answered together: one Submit frame. The caller's memory until answered. */
 struct submit_work {
@@ -81,10 +80,6 @@ struct submit_own {
 };
 bool submit_queue_add_first(struct submit_queue *q, const struct submit_own *commands,
                             size_t count);
-
-/* Batches that are begun from now on are filled up to BATCH_COMMANDS_MAX with this command of the node's own when they are
- * proposed. size 0: they are not. */
-void submit_queue_set_filler(struct submit_queue *q, const void *command, size_t size);
 
 /* Proposes what can be. ready false: this node leads but is not ready; everything waits. Returns in
  * how many ns a batch is due that waits for more commands; 0: none does. */

@@ -89,7 +89,8 @@ const char *health_check(struct node *n, struct text *lines)
         replica_get_info(g->replica, &info);
         bool leads = g->role == REPLICA_LEADER;
         bool follows = g->role == REPLICA_FOLLOWER && g->leader_id != 0;
-        if (!status_http_check(out, leads ? g->ready : follows, "leader")) {
+        if (!status_http_check(out, leads ? g->ready && !group_awaits_raise(g) : follows,
+                               "leader")) {
             why = leads ? "it was elected leader and is still taking over" : "no leader is known";
         }
         if (!status_http_check(out, !info.refilling && !installs_active(g->installs), "filled")) {
@@ -100,7 +101,7 @@ const char *health_check(struct node *n, struct text *lines)
         }
         if (why == NULL && !engine_initialized(g->engine)) {
             (void)status_http_check(out, false, "begun");
-            why = "the new cluster is waiting for its members or its database";
+            why = "the new cluster is waiting for its members";
         }
         put_attentions(n, out);
     }

@@ -2,7 +2,7 @@
  *
  * Such a leader still sends heartbeats, so Raft does not replace it. It asks its peers for their status (peer_survey.h),
  * and hands over only to one that shows that it does not have the same problem (postgres_reach.h, slowness.h). So a
- * problem of all nodes causes no election. Nodes of earlier releases show nothing, and are never chosen.
+ * problem of all nodes causes no election.
  *
  * Leadership does not come straight back either: the successor must have disk space (disk_guard.h), and a leader that
  * writes to PostgreSQL never hands over to a node that cannot.

@@ -30,7 +30,7 @@ struct limits_raise {
 };
 
 bool limits_raise_plan(const struct command_limits *in_force, const struct command_limits *rooms,
-                       size_t count, uint32_t format, struct command_limits *out)
+                       size_t count, struct command_limits *out)
 {
     struct command_limits least = count > 0 ? rooms[0] : *in_force;
     for (size_t i = 1; i < count; i++) {
@@ -39,11 +39,6 @@ bool limits_raise_plan(const struct command_limits *in_force, const struct comma
             if (room < command_limits_get(&least, l)) {
                 command_limits_set(&least, l, room);
             }
-        }
-    }
-    for (enum engine_limit l = LIMIT_SKUS; l <= LIMIT_EVENTS; l++) {
-        if (format < engine_limit_raise_format(l)) {
-            command_limits_set(&least, l, 0);
         }
     }
     *out = *in_force;
@@ -120,9 +115,6 @@ static void propose(struct limits_raise *r, const struct command_limits *limits,
     uint8_t encoded[256];
     struct command c = {.kind = COMMAND_LIMITS_RAISE, .scope = STR_LITERAL("sys")};
     c.limits_raise = *limits;
-    if (group_format(g) < engine_limit_raise_format(LIMIT_EVENTS)) {
-        c.limits_raise.events_max = 0; /* the command of that format has no such field */
-    }
     size_t size = command_encode(&c, encoded, sizeof encoded);
     CHECK(size > 0);
     r->proposed_ms = now_ms;
@@ -136,13 +128,13 @@ static void round_over(struct limits_raise *r, uint64_t now_ms)
     size_t count = gather_rooms(r, rooms);
     r->rooms_count = 0;
     engine_get_limits(r->group->engine, &in_force);
-    if (limits_raise_plan(&in_force, rooms, count, group_format(r->group), &next)) {
+    if (limits_raise_plan(&in_force, rooms, count, &next)) {
         describe(&in_force, &next, text, sizeof text);
         log_info("every member allows higher limits: raising %s", text);
         propose(r, &next, now_ms);
         return;
     }
-    (void)limits_raise_plan(&in_force, rooms, 1, group_format(r->group), &next);
+    (void)limits_raise_plan(&in_force, rooms, 1, &next);
     describe(&in_force, &next, text, sizeof text);
     log_repeated(&r->waiting, LOG_LEVEL_INFO,
                  "this node is configured to raise %s: waiting until every member is restarted "
@@ -159,7 +151,7 @@ static bool is_wanted(const struct group *g)
     }
     engine_get_limits(g->engine, &in_force);
     engine_get_room(g->engine, &room);
-    return limits_raise_plan(&in_force, &room, 1, group_format(g), &next);
+    return limits_raise_plan(&in_force, &room, 1, &next);
 }
 
 void limits_raise_tick(struct limits_raise *r, uint64_t now_ms, bool draining)

@@ -21,9 +21,9 @@ struct command_limits;
 struct group;
 
 /* What the limits can go up to: the least that there is room for anywhere, and at least what is in force.
- * A limit that the data format cannot raise stays. Returns whether one of them goes up. */
+ * Returns whether one of them goes up. */
 bool limits_raise_plan(const struct command_limits *in_force, const struct command_limits *rooms,
-                       size_t count, uint32_t format, struct command_limits *out);
+                       size_t count, struct command_limits *out);
 
 struct limits_raise;
 

@@ -42,17 +42,10 @@ static const struct words {
 };
 _Static_assert(ARRAY_COUNT(words) == LIMITS_COUNT + 1, "words for each limit");
 
-static void advise_raise(const struct engine *e, enum engine_limit limit, struct text *t)
+static void advise_raise(enum engine_limit limit, struct text *t)
 {
-    uint32_t format = engine_limit_raise_format(limit);
-    text_appendf(t, "; to raise %s, ", words[limit].remedy != NULL ? "the limit" : "it");
-    if (engine_format(e) < format) {
-        text_appendf(t,
-                     "first raise the data format to %" PRIu32 ": see holdfastctl cluster format",
-                     format);
-    } else {
-        text_appendf(t, "configure a higher value and restart the nodes one at a time");
-    }
+    text_appendf(t, "; to raise %s, configure a higher value and restart the nodes one at a time",
+                 words[limit].remedy != NULL ? "the limit" : "it");
 }
 
 /* The part of events-max that unpaid orders reserve, each for the event of its end. */
@@ -79,7 +72,7 @@ static void advise(const struct engine *e, const struct limit_use *u, struct tex
         text_appendf(t, "; %s", w->remedy);
     }
     if (u->limit <= LIMIT_EVENTS) {
-        advise_raise(e, u->limit, t);
+        advise_raise(u->limit, t);
     }
 }
 

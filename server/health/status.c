@@ -18,6 +18,7 @@
 #include "server/clock/clock_watch.h"
 #include "server/group/backup_source.h"
 #include "server/group/chunk_source.h"
+#include "server/group/format_raise.h"
 #include "server/group/holds/hold.h"
 #include "server/group/holds/two_histories.h"
 #include "server/group/install.h"
@@ -152,6 +153,10 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->draining = n->draining || n->drained;
     m->refilling = info.refilling;
     m->format = (uint32_t)engine_format(g->engine);
+    if (group_awaits_raise(g)) {
+        m->startup_phase = STARTUP_REPLAYING; /* Clients then read from other nodes. */
+    }
+    format_raise_put_status(g->format_raise, m);
     m->no_database = !engine_has_database(g->engine);
     m->on_hold_since_ms =
         engine_hold(g->engine) == HOLD_REASON_RESTORE ? engine_time_ms(g->engine) : 0;

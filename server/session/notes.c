@@ -1,4 +1,5 @@
 #include "server/session/notes.h"
+#include "proto/format.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -340,7 +341,7 @@ void notes_tick(struct notes *all, uint64_t now_ms)
 {
     struct node *n = all->node;
     struct note *note, *next;
-    bool records = group_format(n->group) >= command_kind_format(COMMAND_NOTE);
+    bool records = engine_format(n->group->engine) >= FORMAT_SERVED;
     for (note = TAILQ_FIRST(&all->list); note != NULL && !n->closing; note = next) {
         next = TAILQ_NEXT(note, beside);
         if (note->session != NULL || note->under_way || now_ms < note->again_ms) {
@@ -349,8 +350,6 @@ void notes_tick(struct notes *all, uint64_t now_ms)
         note->again_ms = now_ms + NOTE_AGAIN_MS;
         if (records) {
             submit(all, note);
-        } else if (engine_initialized(n->group->engine)) {
-            drop(all, note); /* of an older format, which has no audit log */
         }
     }
 }

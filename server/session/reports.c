@@ -87,12 +87,11 @@ void reports_receive(struct reports *all, struct session *s, const Holdfast__Nod
                      struct arena *arena)
 {
     ProtobufCBinaryData packed = request->report;
-    bool is_older = !s->has_asked_status && !request->knows_reports;
     bool may_be_gateway = (s->rights & (CREDENTIALS_OF_GATEWAYS | CREDENTIAL_ADMIN)) != 0;
-    s->has_asked_status = true;
-    if ((packed.len == 0 && !is_older) || !may_be_gateway || is_of_node(s)) {
+    if (packed.len == 0 || !may_be_gateway || is_of_node(s)) {
         return;
     }
+    session_note_service(s, "gateway");
     reports_end_session(all, s);
     struct report *r = find(all, s, packed);
     if (r == NULL && (all->size + packed.len > REPORTS_SIZE_MAX ||

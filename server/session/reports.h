@@ -1,7 +1,7 @@
 /* reports: the gateways that are connected to this node, and what they have reported (proto/node/gateway_report.h).
  *
- * A session that may be a gateway's is listed without a report if it is of an earlier release, if its report is invalid,
- * or if there is no room. Sessions with equal entries share one, as the workers of a gateway do. An entry ends with its
+ * A gateway is listed without its report if the report is invalid, or if there is no room.
+ * Sessions with equal entries share one, as the workers of a gateway do. An entry ends with its
  * last session; nothing is stored or replicated. */
 #ifndef SERVER_REPORTS_H
 #define SERVER_REPORTS_H

@@ -249,6 +249,7 @@ void request_dispatch(struct session *s, const Holdfast__Request *request, const
         backup_source_read(g->backup, &s->requester, request);
         return;
     case HOLDFAST__REQUEST__BODY_BACKUP_REPORT:
+        session_note_service(s, "backup service");
         backup_source_report(g->backup, &s->requester, request);
         return;
     default:

@@ -20,14 +20,13 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "engine/state/status.h"
-#include "engine/turns/hold_guard.h"
 #include "engine/views.h"
-#include "net/client/client.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "proto/node/submit_frame.h"
 #include "proto/node/submit_times.h"
 #include "server/group/copies/audit_copy.h"
+#include "server/group/format_raise.h"
 #include "server/group/holds/hold.h"
 #include "server/group/holds/translate.h"
 #include "server/group/holds/withheld_import.h"
@@ -55,6 +54,7 @@ struct sessions {
     struct link_server *listener;
     uint32_t count, shared_key_count; /* links; open ones without a credential */
     char shared_key_from[ADDRESS_HOST_SIZE];
+    LIST_HEAD(, session) services;
     struct arena arena; /* of the request being handled */
     uint8_t *out;       /* for responses: grows */
     size_t out_capacity;
@@ -182,34 +182,26 @@ static Holdfast__Status take_command(struct session *s, struct submit_work *work
         command_has_recovery_fields(&c) || !command_is_admissible(&c)) {
         return HOLDFAST__STATUS__STATUS_MALFORMED;
     }
-    uint32_t format = group_format(n->group);
-    if (author != NULL && format >= command_kind_format(COMMAND_NOTE)) {
-        author_sign(&c, author);
-        size = command_encode(&c, rewritten, sizeof rewritten);
-        data = rewritten;
-        CHECK(size > 0);
+    if (format_raise_owns(&c)) {
+        return HOLDFAST__STATUS__STATUS_FORBIDDEN;
     }
+    if (group_awaits_raise(n->group)) {
+        return HOLDFAST__STATUS__STATUS_BUSY;
+    }
+    if (author != NULL) {
+        author_sign(&c, author);
+    }
+    uint32_t format = group_format(n->group);
     if (format < FORMAT_NEWEST && !command_can_be_proposed(&c, format)) { /* until it is raised */
         return HOLDFAST__STATUS__STATUS_UNSUPPORTED;
     }
-    enum translation translation = translate_command(n->group, &c);
-    if (translation == TRANSLATION_LATER) {
-        return HOLDFAST__STATUS__STATUS_BUSY;
-    }
-    if (translation == TRANSLATION_DONE) {
+    if (translate_command(n->group, &c) || author != NULL) {
         size = command_encode(&c, rewritten, sizeof rewritten);
         data = rewritten;
         CHECK(size > 0);
     }
     if (!hold_admits(n->group, &c, !by_program && author_is_staff(author))) {
         return HOLDFAST__STATUS__STATUS_ON_HOLD;
-    }
-    struct reply reply;
-    if (hold_guard_answer(n->group->engine, &c, &reply)) {
-        work->outcomes[position].status = HOLDFAST__STATUS__STATUS_OK;
-        reply_encode(&reply, work->outcomes[position].reply);
-        work->remaining--;
-        return HOLDFAST__STATUS__STATUS_OK;
     }
     if (!disk_guard_admits(n->disk, &c)) {
         return HOLDFAST__STATUS__STATUS_LOW_SPACE;
@@ -292,7 +284,7 @@ static void refuse_request(struct session *s, const Holdfast__Request *request)
 {
     char text[160];
     snprintf(text, sizeof text, "the credential %s %s", link_peer_name(s->link),
-             s->rights == 0 ? CLIENT_REVOKED_WORDS : "does not allow this");
+             s->rights == 0 ? "was revoked" : "does not allow this");
     Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
     response.status = HOLDFAST__STATUS__STATUS_FORBIDDEN;
     response.forbidden = s->rights == 0 ? HOLDFAST__FORBIDDEN__FORBIDDEN_REVOKED
@@ -300,6 +292,51 @@ static void refuse_request(struct session *s, const Holdfast__Request *request)
     response.message = text;
     group_respond(s->node->group, &s->requester, request->id, &response);
     notes_refuse_request(s, request);
+}
+
+static void refuse_outdated(struct session *s, uint64_t id)
+{
+    Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
+    response.status = HOLDFAST__STATUS__STATUS_FORBIDDEN;
+    response.forbidden = HOLDFAST__FORBIDDEN__FORBIDDEN_NOT_PERMITTED;
+    response.message = "this program is from release 0.6.0 or earlier, which the nodes do not "
+                       "serve: upgrade it (docs/operations/upgrade.md)";
+    group_respond(s->node->group, &s->requester, id, &response);
+}
+
+/* Every program begins a link with a status request, which shows its release. */
+static void identify_program(struct session *s, const Holdfast__NodeStatus *request)
+{
+    s->format_newest = format_max(request->format_newest, FORMAT_SERVED);
+    s->is_outdated = !request->knows_reports;
+    if (s->is_outdated) {
+        static struct log_repeat repeat;
+        log_repeated(&repeat, LOG_LEVEL_ERROR,
+                     "the program at %s is from release 0.6.0 or earlier, and is refused: upgrade "
+                     "it (docs/operations/upgrade.md)",
+                     link_remote(s->link));
+    }
+}
+
+void session_note_service(struct session *s, const char *kind)
+{
+    if (s->service == NULL) {
+        s->service = kind;
+        LIST_INSERT_HEAD(&s->node->sessions->services, s, beside);
+    }
+}
+
+bool session_find_older_service(void *node, uint32_t format, char *name, size_t size)
+{
+    const struct sessions *all = ((struct node *)node)->sessions;
+    const struct session *s = all != NULL ? LIST_FIRST(&all->services) : NULL;
+    while (s != NULL && s->format_newest >= format) {
+        s = LIST_NEXT(s, beside);
+    }
+    if (s != NULL) {
+        snprintf(name, size, "the %s at %s", s->service, link_remote(s->link));
+    }
+    return s != NULL;
 }
 
 /* A credential can be revoked while its links are open. */
@@ -328,13 +365,19 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         link_close(l);
         return;
     }
-    if (r.is_submit && s->rights != 0) {
+    if (r.is_submit && s->rights != 0 && !s->is_outdated) {
         session_submit(s, &r);
         return;
     }
     Holdfast__Request *request = holdfast__request__unpack(&all->arena.allocator, size, data);
+    if (request != NULL && request->body_case == HOLDFAST__REQUEST__BODY_NODE_STATUS &&
+        s->format_newest == 0) {
+        identify_program(s, request->node_status);
+    }
     if (request == NULL) {
         link_close(l);
+    } else if (s->is_outdated) {
+        refuse_outdated(s, request->id);
     } else if (request->body_case == HOLDFAST__REQUEST__BODY__NOT_SET && s->rights != 0 &&
                s->rights != RIGHTS_ALL) {
         /* A newer client sent it. It is not passed on: the leader would run it with this node's permissions. */
@@ -381,6 +424,9 @@ static void closed_cb(struct link *l, void *ctx, const char *reason)
     notes_answer(s, NULL);
     log_debug("session ended peer=%llu reason=\"%s\"", (unsigned long long)link_peer_id(l), reason);
     reports_end_session(s->node->reports, s);
+    if (s->service != NULL) {
+        LIST_REMOVE(s, beside);
+    }
     s->link = NULL;
     s->requester.gone = true;
     s->node->sessions->count--;

@@ -2,6 +2,8 @@
 #ifndef SERVER_SESSION_H
 #define SERVER_SESSION_H
 
+#include <sys/queue.h>
+
 #include "net/link/link.h"
 #include "server/group/group.h"
 
@@ -16,11 +18,14 @@ struct node;
 struct session {
     struct requester requester; /* who waits for an answer keeps the memory, not the link */
     struct node *node;
-    struct link *link;     /* NULL: gone */
-    uint32_t rights;       /* of its credential; 0: it is not open yet, or was revoked */
-    uint64_t revocations;  /* that were looked at */
-    struct report *report; /* reports.h; NULL: it is no gateway's */
-    bool has_asked_status;
+    struct link *link;          /* NULL: gone */
+    uint32_t rights;            /* of its credential; 0: it is not open yet, or was revoked */
+    uint64_t revocations;       /* that were looked at */
+    struct report *report;      /* reports.h; NULL: it is no gateway's */
+    uint32_t format_newest;     /* that its program reads; 0: it has not asked for the status yet */
+    bool is_outdated;           /* its program is from release 0.6.0 or earlier */
+    const char *service;        /* see session_note_service; NULL: it is a tool or a node */
+    LIST_ENTRY(session) beside; /* among the services */
 };
 
 struct sessions;
@@ -38,6 +43,10 @@ uint32_t sessions_shared_key(const struct sessions *all, const char **from);
 /* Answers with a status alone: group_respond_status. */
 void session_respond_status(struct session *s, uint64_t id, Holdfast__Status status,
                             const char *message);
+/* Marks the session as that of a service, whose release delays the raise of the data format. kind is a literal such as "gateway". */
+void session_note_service(struct session *s, const char *kind);
+/* group_host.find_older_service */
+bool session_find_older_service(void *node, uint32_t format, char *name, size_t size);
 /* The callback of the group for a Submit. ctx is the node. */
 void session_answered(void *node, struct submit_work *work);
 

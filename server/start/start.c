@@ -198,7 +198,7 @@ static void warn_limits(struct start *s)
     if (!s->limits_compared && engine_initialized(e)) {
         struct command_limits limits;
         engine_get_limits(e, &limits);
-        node_options_warn_limits(&limits, engine_shards(e), engine_format(e));
+        node_options_warn_limits(&limits, engine_shards(e));
         engine_get_room(e, &limits);
         warn_small_machine(s, &limits, true);
         s->limits_compared = true;

@@ -18,7 +18,6 @@
 #include "engine/checkpoint.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
-#include "engine/turns/hold_guard.h"
 #include "engine/views.h"
 #include "proto/command/batch.h"
 #include "proto/command/reply.h"
@@ -235,21 +234,6 @@ static void restart(struct run *r)
     reads_check(r->engine, r->twin);
 }
 
-/* Every leader would give the same answer. The command is applied anyway, because the log may be older than the guard. */
-static void check_hold_guard(const struct run *r, const struct command *c)
-{
-    struct reply reply, twin_reply;
-    uint8_t out[REPLY_SIZE], twin_out[REPLY_SIZE];
-    bool answers = hold_guard_answer(r->engine, c, &reply);
-    CHECK(hold_guard_answer(r->twin, c, &twin_reply) == answers);
-    if (answers) {
-        reply_encode(&reply, out);
-        reply_encode(&twin_reply, twin_out);
-        CHECK(memcmp(out, twin_out, sizeof out) == 0);
-        CHECK(reply_decode(&reply, out, sizeof out) == 0);
-    }
-}
-
 static void add(struct run *r, const void *data, size_t size)
 {
     if (!batch_add(&r->batch, data, size)) {
@@ -259,7 +243,6 @@ static void add(struct run *r, const void *data, size_t size)
     r->kinds[r->batch.count - 1] = command_kind_of(data, size);
     struct command c;
     CHECK(command_decode(&c, data, size) == 0);
-    check_hold_guard(r, &c);
     r->in_form_5[r->batch.count - 1] = r->format >= 5 && command_format(&c) == 5;
     const struct command_line *lines = NULL;
     uint32_t lines_count = c.kind == COMMAND_ORDER_RECALL ? c.order_recall.order.lines_count

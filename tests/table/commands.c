@@ -1,4 +1,5 @@
 /* Owns: what each verb means as a command, and what stands where nothing was said. */
+#include "engine/cluster/format.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "tests/table/scenario.h"
@@ -534,6 +535,9 @@ bool scenario_read_command(struct scenario *s, struct command *c)
     } else if (strcmp(verb, "format") == 0) {
         c->kind = COMMAND_FORMAT_RAISE;
         c->format_raise.format = (uint32_t)word_number(s, word_at(s, 1));
+        if (word_option_number(s, "leader", 0) != 0) {
+            c->format_raise = engine_make_raise(s->engine, c->format_raise.format).format_raise;
+        }
     } else if (strcmp(verb, "limits") == 0) {
         read_raise(s, c);
     } else if (strcmp(verb, "stored") == 0) {

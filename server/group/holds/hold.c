@@ -3,13 +3,7 @@
 
 #include "engine/state/status.h"
 #include "engine/views.h"
-#include "proto/format_rules.h"
-#include "server/group/holds/hold_older.h"
-
-static bool is_older(const struct group *g)
-{
-    return !format_has_rule(group_format(g), RULE_RECOVERY_STATE_IS_EXPLICIT);
-}
+#include "server/group/beginning.h"
 
 static bool propose_reason(struct group *g, enum hold_reason reason)
 {
@@ -32,12 +26,15 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
     bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||
                     (c->kind == COMMAND_ORDER_EXCHANGE && !c->is_repeated) ||
                     c->kind == COMMAND_LINE_ENTER;
-    /* A lease could not expire. In older formats, its token would also end the hold. */
+    /* A lease could not expire. */
     return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
 }
 
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)
 {
+    if (group_awaits_raise(g)) {
+        return engine_time_ms(g->engine);
+    }
     if (!hold_is_on(g)) {
         return now_ms;
     }
@@ -49,37 +46,21 @@ int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)
     return now_ms > held_ms ? now_ms : held_ms + 1;
 }
 
-bool hold_wants_idle_batch(const struct group *g, uint64_t idle_ms)
-{
-    return idle_ms >= (is_older(g) ? hold_older_idle_ms(g) : NODE_IDLE_BATCH_MS);
-}
-
-void hold_update_queue(struct group *g)
-{
-    hold_older_stop_turns(g, is_older(g) && hold_is_on(g));
-}
-
 void hold_begin(struct group *g)
 {
     g->hold_released_term = 0;
     submit_queue_fail(g->queue);
-    hold_update_queue(g);
+    beginning_reset(g->beginning);
 }
 
 bool hold_store_rollback(struct group *g)
 {
-    return is_older(g) ? hold_older_store_rollback(g) : propose_reason(g, HOLD_REASON_ROLLBACK);
-}
-
-bool hold_has_stored_rollback(const struct group *g)
-{
-    return is_older(g) ? hold_older_has_stored_rollback(g)
-                       : engine_hold(g->engine) == HOLD_REASON_ROLLBACK;
+    return propose_reason(g, HOLD_REASON_ROLLBACK);
 }
 
 bool hold_end(struct group *g)
 {
-    bool is_queued = is_older(g) ? hold_older_end(g) : propose_reason(g, HOLD_REASON_NONE);
+    bool is_queued = propose_reason(g, HOLD_REASON_NONE);
     if (is_queued) {
         g->hold_released_term = g->term;
     }

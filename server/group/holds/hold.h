@@ -7,7 +7,7 @@
  *     commands   only those of staff are accepted, and none that reserves a unit, except an exchange that repeats a lost one
  *     time       batches carry the time at which the hold began
  *
- * An operator ends the hold with `cluster resume`, which calls hold_end. Older data formats: hold_older.h.
+ * An operator ends the hold with `cluster resume`, which calls hold_end.
  *
  * Failure modes: leadership is lost before the end is committed: the next leader keeps the hold. */
 #ifndef SERVER_GROUP_HOLD_H
@@ -21,21 +21,15 @@ bool hold_is_on(const struct group *g);
 /* Whether the leader may queue this command. by_staff: see author_is_staff. */
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff);
 
-/* Returns the time for the next batch. now_ms is the time of the cluster's clock. */
+/* Returns the time for the next batch. now_ms is the time of the cluster's clock. No time passes in a format that must first
+ * be raised either, so the raise keeps the hold of such a format, and no deadline is decided by old rules. */
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms);
-
-/* Whether a leader whose last batch is idle_ms old should propose an empty one. */
-bool hold_wants_idle_batch(const struct group *g, uint64_t idle_ms);
-
-/* Call it when this node begins to lead, and when the hold has ended. */
-void hold_update_queue(struct group *g);
 
 /* Call it when a hold begins during a leadership. The senders of queued commands are told to send them again. */
 void hold_begin(struct group *g);
 
 /* Queues the command that stores the hold after a rollback, for later leaders. Returns false if the queue is full. */
 bool hold_store_rollback(struct group *g);
-bool hold_has_stored_rollback(const struct group *g);
 
 /* Queues the command that ends the hold. Returns false if the queue is full. */
 bool hold_end(struct group *g);

@@ -4,7 +4,7 @@
 #include "proto/recovery/held_back.h"
 #include "proto/recovery/restore_key.h"
 
-enum translation translate_command(const struct group *g, struct command *c)
+bool translate_command(const struct group *g, struct command *c)
 {
     c->is_repeated = restore_key_marks(c);
     c->is_booked = restore_key_is_booked(c);
@@ -13,12 +13,5 @@ enum translation translate_command(const struct group *g, struct command *c)
     struct held_back change = held_back_change_of(c, g->applied_index);
     c->withheld_change = change.units;
     c->departed_change = change.departed;
-    if (!command_has_recovery_fields(c)) {
-        return TRANSLATION_NONE;
-    }
-    if (command_can_be_proposed(c, group_format(g))) {
-        return TRANSLATION_DONE;
-    }
-    /* A new leader may not have applied the raise yet. */
-    return g->ready ? TRANSLATION_NONE : TRANSLATION_LATER;
+    return command_has_recovery_fields(c);
 }

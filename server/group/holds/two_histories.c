@@ -55,7 +55,7 @@ static void store_hold(struct two_histories *h)
 static void store_hold_again(struct two_histories *h, uint64_t now_ms)
 {
     if (h->state == HELD && !hold_is_released(h->group) &&
-        hold_wants_idle_batch(h->group, now_ms - h->stored_ms)) {
+        now_ms - h->stored_ms >= NODE_IDLE_BATCH_MS) {
         store_hold(h);
     }
 }
@@ -105,7 +105,7 @@ void two_histories_lead(struct two_histories *h)
     bool waits = !was_selling && engine_initialized(g->engine);
     h->wait_until_ms = waits ? now_ms + TWO_HISTORIES_WAIT_MS : 0;
     update_history(h);
-    if (hold_has_stored_rollback(g)) {
+    if (engine_has_rollback_hold(g->engine)) {
         begin_hold(h);
     } else {
         enter(h, SELLING);

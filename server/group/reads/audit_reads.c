@@ -145,16 +145,6 @@ static void audit_cb(void *ctx, struct archive_answer *answer)
     order_read_free(r);
 }
 
-/* An empty list would say that nobody did anything. */
-static void refuse_format(struct order_read *r)
-{
-    Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
-    response.status = HOLDFAST__STATUS__STATUS_UNSUPPORTED;
-    response.message = "the audit log needs data format 4, and this cluster has an older one";
-    response.needs_format = 4;
-    order_read_respond(r, &response);
-}
-
 void audit_reads_take(struct order_reads *reads, struct requester *from,
                       const Holdfast__Request *request)
 {
@@ -164,8 +154,6 @@ void audit_reads_take(struct order_reads *reads, struct requester *from,
     const char *wrong = read_question(q, request->list_audit_log);
     if (wrong != NULL) {
         order_read_refuse(r, HOLDFAST__STATUS__STATUS_MALFORMED, wrong);
-    } else if (engine_format(g->engine) < 4) {
-        refuse_format(r);
     } else if (!engine_has_database(g->engine)) {
         respond(r, q, &(struct archive_answer){.count = 0});
     } else if (g->archive == NULL) {

@@ -10,7 +10,6 @@
 
 #include "engine/state/status.h"
 #include "engine/views.h"
-#include "proto/format_rules.h"
 #include "server/group/reads/order_read.h"
 #include "server/group/reads/views.h"
 
@@ -96,11 +95,8 @@ void draw_reads_take(struct order_reads *reads, struct requester *from,
     } else if (g->archive == NULL) {
         order_read_respond_away(r, "this node has no postgres-url");
     } else {
-        struct archive_history question = {.kind = HISTORY_DRAW,
-                                           .limit = (uint32_t)list.entries,
-                                           .before = r->draw.position + 1,
-                                           .is_table_optional = !format_has_rule(
-                                               engine_format(g->engine), RULE_DRAW_LIST_IS_STORED)};
+        struct archive_history question = {
+            .kind = HISTORY_DRAW, .limit = (uint32_t)list.entries, .before = r->draw.position + 1};
         sodium_bin2hex(question.of, sizeof question.of, list.seal, crypto_hash_sha256_BYTES);
         archive_list_history(g->archive, &question, draw_cb, r);
         return;

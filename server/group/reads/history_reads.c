@@ -30,8 +30,7 @@ struct kind {
     enum archive_history_kind archive;
     /* The entry that an event is; NULL: it belongs to another list. *changes: see struct recent. */
     void *(*read_event)(struct history *h, const struct event_view *v, uint64_t *changes);
-    const char *needs_format, *needs_database; /* what a cluster without them is told */
-    uint32_t format;                           /* with needs_format */
+    const char *needs_database; /* what a cluster without one is told */
 };
 
 struct recent {
@@ -347,18 +346,13 @@ _Static_assert(ARCHIVE_KITS_MAX == 10000, "as the message says");
 
 static const struct kind kinds[] = {
     {HOLDFAST__REQUEST__BODY_LIST_STOCK_CHANGES, HOLDFAST__RESPONSE__BODY_STOCK_CHANGES,
-     HISTORY_STOCK, read_stock,
-     "the stock history needs data format 2, and this cluster has an older one",
-     STOCK_NEEDS_DATABASE, 2},
+     HISTORY_STOCK, read_stock, STOCK_NEEDS_DATABASE},
     {HOLDFAST__REQUEST__BODY_LIST_SALE_CHANGES, HOLDFAST__RESPONSE__BODY_SALE_CHANGES, HISTORY_SALE,
-     read_sale, "the history of a sale needs data format 2, and this cluster has an older one",
-     "the history of a sale is stored in PostgreSQL, and this cluster has no database", 2},
+     read_sale, "the history of a sale is stored in PostgreSQL, and this cluster has no database"},
     {HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY, HOLDFAST__RESPONSE__BODY_ORDER_MONEY, HISTORY_MONEY,
-     read_money, NULL,
-     "payments and refunds of orders are stored in PostgreSQL, and this cluster has no database",
-     0},
-    {HOLDFAST__REQUEST__BODY_LIST_SINKS, HOLDFAST__RESPONSE__BODY_SINKS, HISTORY_SINKS, NULL, NULL,
-     NULL, 0},
+     read_money,
+     "payments and refunds of orders are stored in PostgreSQL, and this cluster has no database"},
+    {HOLDFAST__REQUEST__BODY_LIST_SINKS, HOLDFAST__RESPONSE__BODY_SINKS, HISTORY_SINKS, NULL, NULL},
 };
 
 static const struct kind with_shipments = {
@@ -366,10 +360,7 @@ static const struct kind with_shipments = {
     .response = HOLDFAST__RESPONSE__BODY_STOCK_CHANGES,
     .archive = HISTORY_SHELF,
     .read_event = read_shelf,
-    .needs_format =
-        "the history of shipments needs data format 9, and this cluster has an older one",
     .needs_database = STOCK_NEEDS_DATABASE,
-    .format = 9,
 };
 
 /* Of a list of changes; ListSaleChanges begins with the same fields. Returns NULL, or what is wrong. */
@@ -453,9 +444,6 @@ static void take(struct order_read *r, const struct kind *kind, const Holdfast__
     }
     if (wrong != NULL) {
         order_read_refuse(r, HOLDFAST__STATUS__STATUS_MALFORMED, wrong);
-    } else if (engine_format(e) < kind->format) {
-        /* An empty list would say that nothing has changed. */
-        order_read_refuse_format(r, kind->format, kind->needs_format);
     } else if (!exists(&h->question, e)) {
         order_read_refuse(r, HOLDFAST__STATUS__STATUS_NOT_FOUND, "not found");
     } else if (!engine_has_database(e) && kind->needs_database != NULL) {

@@ -51,7 +51,6 @@ void order_read_respond(struct order_read *r, Holdfast__Response *response);
 /* PostgreSQL cannot answer: for people, why. */
 void order_read_respond_away(struct order_read *r, const char *reason);
 void order_read_refuse(struct order_read *r, Holdfast__Status status, const char *message);
-void order_read_refuse_format(struct order_read *r, uint32_t needed, const char *message);
 
 /* The SKU and its kits, valid until the next call or apply. There are none if it has more than ARCHIVE_KITS_MAX kits. */
 struct archive_skus order_reads_find_kits(struct order_reads *reads, struct str sku);

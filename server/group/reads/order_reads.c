@@ -25,12 +25,6 @@
 #define TOO_MANY_LISTS         "too many order listings are in progress"
 #define STOPPING               "this node is stopping"
 
-/* An archived order reads as it did in memory. */
-static bool shows_restockable(const struct engine *e)
-{
-    return engine_format(e) >= 6;
-}
-
 /* ---- requests that wait ---- */
 
 struct order_read *order_read_create(struct order_reads *reads, struct requester *from,
@@ -105,15 +99,6 @@ void order_read_refuse(struct order_read *r, Holdfast__Status status, const char
     order_read_respond(r, &response);
 }
 
-void order_read_refuse_format(struct order_read *r, uint32_t needed, const char *message)
-{
-    Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
-    response.status = HOLDFAST__STATUS__STATUS_UNSUPPORTED;
-    response.message = (char *)(uintptr_t)message;
-    response.needs_format = needed;
-    order_read_respond(r, &response);
-}
-
 struct archive_skus order_reads_find_kits(struct order_reads *reads, struct str sku)
 {
     size_t count =
@@ -162,8 +147,7 @@ static bool take_order(struct order_reads *reads, struct requester *from,
     }
     struct order_read *r = order_read_create(reads, from, request);
     r->order = id;
-    enum archive_detail detail = shows_restockable(g->engine) ? DETAIL_CONSUMED : DETAIL_PLAIN;
-    archive_get_order(g->archive, id, persisted, detail, order_cb, r);
+    archive_get_order(g->archive, id, persisted, DETAIL_CONSUMED, order_cb, r);
     return true;
 }
 
@@ -200,7 +184,7 @@ void order_read_gather(struct order_read *r)
         r->give_up(r, "this node has no postgres-url");
     } else {
         struct archive_list question = order_list_question(&r->list, g->engine);
-        question.with_consumed = shows_restockable(g->engine);
+        question.with_consumed = true;
         if (order_filter_searches_units(
                 &r->list.filter)) { /* The node can filter a few rows itself. */
             question.skus = order_reads_find_kits(r->owner, r->list.filter.sku);
@@ -384,14 +368,6 @@ bool order_reads_take(struct order_reads *reads, struct requester *from,
         return true;
     } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_DRAW) {
         draw_reads_take(reads, from, request);
-        return true;
-    } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_ORDERS &&
-               request->list_orders->unshipped && engine_format(reads->group->engine) < 9) {
-        struct order_read *r = order_read_create(reads, from, request);
-        order_read_refuse_format(
-            r, 9,
-            "the list of unshipped orders needs data format 9, and this cluster has an older one");
-        order_read_free(r);
         return true;
     } else if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_ORDERS &&
                request->list_orders->archive) {

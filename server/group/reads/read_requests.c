@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/timer_heap.h"
 #include "engine/state/status.h"
+#include "proto/format.h"
 #include "server/group/reads/order_reads.h"
 #include "server/group/reads/views.h"
 
@@ -45,13 +46,14 @@ struct read_requests {
 };
 
 /* Answers BUSY in a new cluster, or on a new or emptied member, before COMMAND_INIT is applied: then there
- * are no tables, and "there is no such order" could be a lie. Returns whether it did. */
+ * are no tables, and "there is no such order" could be a lie. So could the figures of a format that must first be raised.
+ * Returns whether it did. */
 static bool refuse_without_state(struct read_requests *rr, struct requester *to, uint64_t id)
 {
-    bool refused = !engine_initialized(rr->group->engine);
+    bool refused = engine_format(rr->group->engine) < FORMAT_SERVED;
     if (refused) {
         group_respond_status(rr->group, to, id, HOLDFAST__STATUS__STATUS_BUSY,
-                             "this node has no state yet");
+                             "this node has no state that it can serve yet");
     }
     return refused;
 }

@@ -310,31 +310,10 @@ static void answer_one(struct answer *a, const struct resource *r)
     views_put_list(a->response, r->body_case, items, 1, a->arena);
 }
 
-/* For an empty list would say that there are none. */
-static bool refuse_format(struct answer *a, uint32_t needed, const char *why)
-{
-    bool refused = engine_format(a->engine) < needed;
-    if (refused) {
-        refuse(a, HOLDFAST__STATUS__STATUS_UNSUPPORTED, why);
-        a->response->needs_format = needed;
-    }
-    return refused;
-}
-
 static void answer_list(struct answer *a, const struct resource *r)
 {
     struct page page;
     union view view;
-    if ((r->record == &record_payment &&
-         refuse_format(a, 2,
-                       "the list of payments to refund needs data format 2, and this cluster has "
-                       "an older one")) ||
-        (r->record == &record_revoked &&
-         refuse_format(
-             a, 4,
-             "revoking credentials needs data format 4, and this cluster has an older one"))) {
-        return;
-    }
     if (r->record == &record_sku && a->request->list_skus->level > STOCK_FILTER_MISSING) {
         refuse(a, HOLDFAST__STATUS__STATUS_MALFORMED, "level: low, sold out or missing");
         return;

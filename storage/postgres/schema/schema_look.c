@@ -10,16 +10,13 @@
 #include "storage/postgres/connection/persister_lane.h"
 #include "storage/postgres/schema/migrate.h"
 
-static const uint32_t needed[] = {
-    [1] = 0, /* a cluster can begin before its database: events wait in memory */
-    [2] = 29, [3] = 30, [4] = 31, [5] = 32, [6] = 33, [7] = 34, [8] = 36, [9] = 37, [10] = 37,
-};
+static const uint32_t needed[] = {[9] = 37, [10] = 37};
 _Static_assert(ARRAY_COUNT(needed) == FORMAT_NEWEST + 1, "one row for each format");
 
 uint32_t schema_needed(uint32_t format)
 {
-    CHECK(format >= FORMAT_OLDEST && format <= FORMAT_NEWEST);
-    return needed[format];
+    CHECK(format <= FORMAT_NEWEST);
+    return needed[format_max(format, FORMAT_SERVED)];
 }
 
 struct schema_look {
@@ -83,7 +80,7 @@ static bool read_version(const struct schema_look *l, size_t server, uint32_t *v
 
 static void judge(const struct schema_look *l, size_t server, struct schema_seen *seen)
 {
-    uint32_t version, format = l->format;
+    uint32_t version;
     char name[SERVER_NAME_SIZE + 16] = "";
     if (l->servers->count > 1) {
         snprintf(name, sizeof name, " server '%s'", l->servers->items[server].name);
@@ -91,18 +88,13 @@ static void judge(const struct schema_look *l, size_t server, struct schema_seen
     if (!read_version(l, server, &version)) {
         const char *error = l->lanes[server].error;
         seen->away = true;
-        seen->format = FORMAT_INITIAL;
         snprintf(seen->why, sizeof seen->why,
                  "cannot check whether PostgreSQL%s has the migrations of format %" PRIu32
                  ": %.100s",
                  name, l->format, error[0] != '\0' ? error : "no answer in time");
         return;
     }
-    while (format > FORMAT_INITIAL && version < schema_needed(format)) {
-        format--;
-    }
-    if (format < seen->format) {
-        seen->format = format;
+    if (version < schema_needed(l->format)) {
         snprintf(seen->why, sizeof seen->why,
                  "PostgreSQL%s has migrations up to %" PRIu32 ", and format %" PRIu32
                  " needs %" PRIu32 ": run holdfastctl migrate up",
@@ -119,8 +111,8 @@ bool schema_look_tick(struct schema_look *l, uint64_t now_ms, struct schema_seen
     if (answered < l->servers->count && now_ms < l->deadline_ms) {
         return false;
     }
-    *seen = (struct schema_seen){.format = l->format};
-    for (size_t i = 0; i < l->servers->count && !seen->away; i++) {
+    *seen = (struct schema_seen){.away = false};
+    for (size_t i = 0; i < l->servers->count && seen->why[0] == '\0'; i++) {
         judge(l, i, seen);
     }
     schema_look_close(l);

@@ -5,10 +5,10 @@
  * administrator's rights), and to hold up the loop.
  *
  * Happy path: schema_look_open connects to all servers at once → schema_look_tick, each tick of the
- * loop → when all have answered, or the time is over, it gives the newest format that all of them can
- * hold, and closes itself.
+ * loop → when all have answered, or the time is over, it says whether all of them have the
+ * migrations, and closes itself.
  *
- * Failure modes: a server that does not answer may lack everything: then it is FORMAT_INITIAL. */
+ * Failure modes: a server does not answer: the result is `away`. */
 #ifndef STORAGE_SCHEMA_LOOK_H
 #define STORAGE_SCHEMA_LOOK_H
 
@@ -17,14 +17,12 @@
 
 #include "storage/postgres/connection/servers.h"
 
-/* The last migration that a database needs for the events of this format; 0: none. */
+/* The last migration that a database needs for the events of this format. */
 uint32_t schema_needed(uint32_t format);
 
 struct schema_seen {
-    uint32_t
-        format;    /* the newest that all databases can hold, at most the one that was asked for */
     bool away;     /* a server did not answer */
-    char why[240]; /* it is not the one that was asked for, and what to do; else "" */
+    char why[240]; /* what is missing, and what to do; "": all servers have the migrations */
 };
 
 struct schema_look;

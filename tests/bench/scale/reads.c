@@ -63,7 +63,6 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(hold, engine_hold(e)) \
     VALUE(knows_withheld, engine_knows_withheld(e)) \
     VALUE(awaits_withheld, engine_awaits_withheld(e)) \
-    VALUE(has_waiting_entries, engine_has_waiting_entries(e)) \
     VALUE(founding_id, engine_founding_id(e)) \
     VALUE(next_due_ms, engine_next_due_ms(e)) \
     VALUE(has_every_order, engine_has_every_order(e)) \

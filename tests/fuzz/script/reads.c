@@ -132,7 +132,7 @@ static void add_state(struct listing *l)
         text_append_str(&l->records, v.sale);
     }
     text_appendf(&l->records, "%lld %d %d", (long long)engine_next_due_ms(e),
-                 engine_has_every_order(e), engine_has_waiting_entries(e));
+                 engine_has_every_order(e), engine_has_rollback_hold(e));
 }
 
 /* ---- searches for orders ---- */

@@ -84,3 +84,12 @@ if not sanitized
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench, faultio, faultclock],
     suite: 'package', timeout: 300)
 endif
+
+# A holdfastd that raises its cluster to a format that is not final, and is otherwise the real one. It is not installed.
+self_raising_node = executable('self_raising_node', files('../../../server/main.c', '../../../server/group/format_raise.c'),
+  commit_of_build, c_args: ['-DRAISE_FORMAT=FORMAT_NEWEST', '-DLEASE_TTL_MS=345600000'], dependencies: [server_dep])
+test('self-raise', find_program('python3'), args: [files('self_raise.py'), meson.project_build_root()],
+  depends: [self_raising_node, holdfastd, holdfast_gateway, holdfastctl, faultclock], priority: 2, suite: 'upgrade', timeout: 300)
+
+test('refused-release', find_program('python3'), args: [files('refused_release.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfastctl], suite: 'release', timeout: 900)

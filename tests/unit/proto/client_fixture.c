@@ -32,7 +32,6 @@ static void node_answer_status(struct node *n, struct link *l, uint64_t id)
     body.id = n->id;
     body.role = n->mode == MODE_FOLLOWER || n->mode == MODE_PASSES_ON ? 0 : 2;
     body.passes_on = n->mode == MODE_PASSES_ON;
-    body.paces_audit_log = n->paces_audit_log;
     body.term = n->term;
     body.leader_id = n->leader_id;
     body.applied_index = node_applied(n);

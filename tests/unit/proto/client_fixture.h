@@ -37,7 +37,6 @@ struct node {
     bool dies_after_apply; /* applies, then closes the link instead of answering */
     enum mode mode_after;  /* what it is from then on */
     uint32_t frames, commands;
-    bool paces_audit_log;
     bool stands;      /* it gets nothing new: it says `applied` for ever; else the loop's time, */
     uint64_t applied; /* less this */
     uint64_t reads, min_index; /* how many reads came; what the last one asked for */

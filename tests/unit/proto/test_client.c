@@ -27,7 +27,7 @@ static void test_joined(void **state)
 }
 
 /* Returns how many frames carry five commands of one author, five of another, and five of nobody. */
-static uint32_t count_frames_of_authors(bool leader_paces)
+static uint32_t count_frames_of_authors(void)
 {
     static struct command_author authors[10]; /* As in a gateway, each command has its own copy. */
     for (uint32_t i = 0; i < ARRAY_COUNT(authors); i++) {
@@ -35,7 +35,6 @@ static uint32_t count_frames_of_authors(bool leader_paces)
     }
     static struct request many[15];
     struct client *c = start(0, 0);
-    nodes[0].paces_audit_log = leader_paces;
     assert_int_equal(submit_wait(c, &many[0], 1, true, PATIENCE), CLIENT_OK);
     uint32_t before = nodes[0].frames;
     for (uint32_t i = 0; i < ARRAY_COUNT(many); i++) {
@@ -55,8 +54,7 @@ static uint32_t count_frames_of_authors(bool leader_paces)
 static void test_joined_by_author(void **state)
 {
     (void)state;
-    assert_int_equal(count_frames_of_authors(true), 3);
-    assert_int_equal(count_frames_of_authors(false), 11);
+    assert_int_equal(count_frames_of_authors(), 3);
 }
 
 static void test_follows_hint_and_poll(void **state)
@@ -229,7 +227,7 @@ static void test_outcomes_at_deadline(void **state)
     stop(c);
 }
 
-/* The field decides. The message does only if it comes from an older node, which lacks the field. */
+/* The field decides, and not the message. */
 static void test_revoked(void **state)
 {
     static const struct {
@@ -239,9 +237,6 @@ static void test_revoked(void **state)
     } cases[] = {
         {"other words", HOLDFAST__FORBIDDEN__FORBIDDEN_REVOKED, true},
         {"the eligibility was revoked", HOLDFAST__FORBIDDEN__FORBIDDEN_NOT_PERMITTED, false},
-        {"the credential admin/a was revoked", HOLDFAST__FORBIDDEN__FORBIDDEN_UNSPECIFIED, true},
-        {"the credential admin/a does not allow this", HOLDFAST__FORBIDDEN__FORBIDDEN_UNSPECIFIED,
-         false},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {

@@ -213,8 +213,6 @@ static void the_state_of_the_backup(void **state)
     Holdfast__BackupState old = HOLDFAST__BACKUP_STATE__INIT;
     Holdfast__BackupState report = HOLDFAST__BACKUP_STATE__INIT;
     begin();
-    check_backup("unknown", false); /* nodes of an earlier release */
-    nodes[0].serves_backup = nodes[1].serves_backup = nodes[2].serves_backup = true;
     check_backup("none", true);
     nodes[2].backup = &report;
     check_backup("none", true); /* a service without its first snapshot */
@@ -289,7 +287,6 @@ static void a_limit_goes_up(void **state)
         limits[i] = &users[i];
         nodes[i].limits = &limits[i];
         nodes[i].n_limits = 1;
-        nodes[i].format = 3;
     }
     told[0] = '\0';
     cluster_find_leader(&view);
@@ -301,7 +298,7 @@ static void a_limit_goes_up(void **state)
         told, "users-max goes up from 1000 to 2000 once these were restarted with it, too: "
               "node 2, node 3;");
     users[1].room = 2000;
-    nodes[2].n_limits = 0; /* an older program */
+    nodes[2].n_limits = 0; /* it is starting */
     told[0] = '\0';
     cluster_warn(&view, tell, NULL);
     assert_string_equal(
@@ -312,11 +309,35 @@ static void a_limit_goes_up(void **state)
     told[0] = '\0';
     cluster_warn(&view, tell, NULL);
     assert_string_equal(told, ""); /* the leader does the rest */
-    nodes[1].format = 2;
-    cluster_warn(&view, tell, NULL);
-    assert_string_equal(told, "users-max goes up from 1000 to 2000 with data format 3: holdfastctl "
-                              "cluster format;");
     check("healthy", "");
+}
+
+static void an_outdated_node_is_named(void **state)
+{
+    static const struct {
+        uint32_t reads, format;
+        bool leads;
+        const char *words;
+    } cases[] = {
+        {8, 8, false, "node 1 runs release 0.6.0 or earlier: stop all nodes"},
+        {1, 0, false, "node 1 runs release 0.6.0 or earlier: stop all nodes"},
+        {9, 8, true, "node 1 runs release 0.7.0 on data in format 8: restart the nodes"},
+        {9, 8, false, nullptr}, /* Its leader may be about to raise the format. */
+        {9, 9, true, nullptr},
+        {9, 0, true, nullptr},
+        {10, 8, true, nullptr},
+    };
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        char why[CLUSTER_OUTDATED_SIZE];
+        Holdfast__NodeStatusResult s = HOLDFAST__NODE_STATUS_RESULT__INIT;
+        s.id = 1;
+        s.format_newest = cases[i].reads;
+        s.format = cases[i].format;
+        s.role = cases[i].leads ? 2 : 0;
+        assert_int_equal(cluster_node_is_outdated(&s, why), cases[i].words != nullptr);
+        assert_true(cases[i].words == nullptr || strstr(why, cases[i].words) == why);
+    }
 }
 
 static void faults_around_a_node_are_warnings(void **state)
@@ -364,6 +385,7 @@ int main(void)
         cmocka_unit_test(limits_fill),
         cmocka_unit_test(whether_orders_are_taken),
         cmocka_unit_test(a_limit_goes_up),
+        cmocka_unit_test(an_outdated_node_is_named),
         cmocka_unit_test(faults_around_a_node_are_warnings),
         cmocka_unit_test(writes_fail_although_connected),
     };

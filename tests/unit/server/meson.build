@@ -15,11 +15,11 @@ test('persist-driver',
   executable('test_persist_driver', 'test_persist_driver.c', files('../../../server/group/persist_driver.c', '../../../server/group/persist_loss.c'),
     dependencies: [engine_dep, engine_test_dep, proto, base, libuv, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)
-# How a cluster begins: members and databases are played.
+# How a cluster begins: members are played.
 test('beginning',
   executable('test_beginning', 'test_beginning.c',
     files('../../../server/group/beginning.c', '../../../server/group/submit_queue.c'),
-    dependencies: [engine_dep, proto, base, libuv, libsodium, cmocka], include_directories: root_inc),
+    dependencies: [engine_dep, engine_test_dep, proto, base, libuv, libsodium, cmocka], include_directories: root_inc),
   suite: 'unit', timeout: 60)
 # The part alone: group, state and replica are played.
 test('read-requests',

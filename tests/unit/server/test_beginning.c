@@ -1,5 +1,5 @@
-/* Unit tests of server/group/beginning: the first entry of a new cluster's log, with the real queue and the real
- * state machine. Members, databases and the log are played by the test. */
+/* Unit tests of server/group/beginning: the first entry of a new cluster's log and the raise of older data, with the real queue
+ * and the real state machine. Members and the log are played by the test. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,9 +14,10 @@
 #include "base/log.h"
 #include "engine/engine.h"
 #include "engine/state/status.h"
+#include "engine/views.h"
 #include "proto/format.h"
 #include "server/group/beginning.h"
-#include "storage/postgres/schema/schema_look.h"
+#include "tests/unit/engine/apply.h"
 
 #define BEGUN_MS 5000
 
@@ -28,44 +29,6 @@ void replica_get_info(const struct replica *r, struct replica_info *out)
 {
     (void)r;
     *out = info;
-}
-
-static struct {
-    bool silent;
-    uint32_t format; /* that the databases can hold */
-    unsigned opened, open;
-} databases;
-
-struct schema_look *schema_look_open(const struct postgres_servers *servers, uint32_t format,
-                                     uint64_t now_ms, uint64_t timeout_ms)
-{
-    static uint64_t end_ms;
-    assert_int_equal(servers->count, 1);
-    assert_int_equal(format, FORMAT_RELEASED);
-    end_ms = now_ms + timeout_ms;
-    databases.opened++;
-    databases.open++;
-    return (struct schema_look *)(void *)&end_ms;
-}
-
-bool schema_look_tick(struct schema_look *l, uint64_t now_ms, struct schema_seen *seen)
-{
-    if (databases.silent && now_ms < *(const uint64_t *)(const void *)l) {
-        return false;
-    }
-    *seen = (struct schema_seen){.format = databases.silent ? 1 : databases.format,
-                                 .away = databases.silent};
-    snprintf(seen->why, sizeof seen->why, "%s",
-             databases.silent                 ? "PostgreSQL is silent"
-             : seen->format < FORMAT_RELEASED ? "run holdfastctl migrate up"
-                                              : "");
-    databases.open--;
-    return true;
-}
-
-void schema_look_close(struct schema_look *l)
-{
-    databases.open -= l != NULL;
 }
 
 /* ---- the log: what a successor may find of it ---- */
@@ -139,11 +102,11 @@ struct stage {
     struct beginning *beginning;
 };
 
-static void lead(struct stage *s, uint32_t second_reads, uint32_t third_reads, bool has_database)
+static void lead(struct stage *s, uint32_t second_reads, uint32_t third_reads)
 {
     static const struct submit_queue_callbacks callbacks = {propose_cb, now_cb, monotonic_cb,
                                                             answered_cb, NULL};
-    *s = (struct stage){.servers = {.items = {{"main", "host=x"}}, .count = has_database}};
+    *s = (struct stage){.servers = {.items = {{"main", "host=x"}}, .count = 1}};
     info = (struct replica_info){.peers_count = 3};
     const uint32_t reads[] = {0, second_reads, third_reads};
     for (uint64_t i = 0; i < 3; i++) {
@@ -156,11 +119,9 @@ static void lead(struct stage *s, uint32_t second_reads, uint32_t third_reads, b
                                             .limits = {1, 1, 8, 8, 8, 8, 1, 64, 8, 0},
                                             .postgres = &s->servers};
     s->group.queue = submit_queue_create(&callbacks, NULL);
+    s->group.engine = engine_create();
     s->beginning = beginning_create(&s->group);
     entries_count = 0;
-    databases.silent = false;
-    databases.format = FORMAT_RELEASED;
-    databases.opened = 0;
     said[0] = '\0';
     log_set_sink(say_cb, NULL);
 }
@@ -174,130 +135,134 @@ static bool turn(struct stage *s, uint64_t now_ms)
     return begun;
 }
 
-/* No successor finds a state between "none" and the whole beginning. */
-static void expect(struct stage *s, uint64_t format, const char *words)
+static void end(struct stage *s)
 {
+    log_set_sink(NULL, NULL);
+    beginning_destroy(s->beginning);
+    entries[entries_count - 1].submit->cb(entries[entries_count - 1].submit,
+                                          REPLICA_OUTCOME_UNKNOWN, 0);
+    submit_queue_destroy(s->group.queue);
+    engine_destroy(s->group.engine);
+}
+
+/* No successor finds a state between "none" and the whole beginning. */
+static void expect_new_cluster(struct stage *s, uint64_t format)
+{
+    char words[64];
+    snprintf(words, sizeof words, "begins in data format %u", (unsigned)format);
     assert_int_equal(entries_count, 1);
     assert_int_equal(format_after(0), 0);
     assert_int_equal(format_after(1), format);
     assert_non_null(strstr(said, words));
     assert_true(turn(s, BEGUN_MS + 99999)); /* once */
     assert_int_equal(entries_count, 1);
-    assert_int_equal(databases.open, 0);
-    log_set_sink(NULL, NULL);
-    beginning_destroy(s->beginning);
-    entries[0].submit->cb(entries[0].submit, REPLICA_OUTCOME_UNKNOWN, 0);
-    submit_queue_destroy(s->group.queue);
+    end(s);
 }
 
+/* The configured PostgreSQL does not exist. */
 static void test_newest_released_format(void **state)
 {
     (void)state;
     struct stage s;
-    lead(&s, FORMAT_NEWEST, FORMAT_RELEASED, false);
+    lead(&s, FORMAT_NEWEST, FORMAT_RELEASED);
     assert_true(turn(&s, BEGUN_MS));
-    expect(&s, FORMAT_RELEASED, "begins in data format 9");
+    expect_new_cluster(&s, FORMAT_RELEASED);
 }
 
-static void test_an_older_member(void **state)
+static void test_a_member_of_the_previous_release(void **state)
 {
     (void)state;
     struct stage s;
-    lead(&s, FORMAT_NEWEST, 1, true);
+    lead(&s, FORMAT_NEWEST, FORMAT_SERVED);
     assert_true(turn(&s, BEGUN_MS));
-    assert_int_equal(databases.opened, 0); /* format 1 needs nothing of them */
-    assert_non_null(strstr(said, "format raise --to 9"));
-    expect(&s, 1, "node 3 reads formats up to 1");
+    expect_new_cluster(&s, FORMAT_SERVED);
 }
 
-/* It may only be starting. If it is older, its peers refuse it when it comes. */
-static void test_a_member_that_was_not_heard(void **state)
+/* One that was not heard may only be starting. One that is too old is refused by its peers, and lowers nothing. */
+static void test_a_member_that_cannot_join_yet(void **state)
 {
     (void)state;
     struct stage s;
-    lead(&s, 0, FORMAT_NEWEST, false);
-    assert_false(turn(&s, BEGUN_MS));
-    assert_false(turn(&s, BEGUN_MS + BEGINNING_MEMBERS_MS - 1));
-    assert_true(turn(&s, BEGUN_MS + BEGINNING_MEMBERS_MS));
-    expect(&s, FORMAT_RELEASED, "");
-    lead(&s, 0, FORMAT_NEWEST, false);
-    assert_false(turn(&s, BEGUN_MS));
-    info.peers[1].formats = (struct format_range){1, 1};
-    assert_true(turn(&s, BEGUN_MS + 10));
-    expect(&s, 1, "node 2 reads formats up to 1");
-}
-
-static void test_a_database_that_is_being_migrated(void **state)
-{
-    (void)state;
-    struct stage s;
-    lead(&s, FORMAT_NEWEST, FORMAT_NEWEST, true);
-    databases.format = 1;
-    assert_false(turn(&s, BEGUN_MS));
-    assert_non_null(strstr(said, "migrate up"));
-    databases.format = FORMAT_RELEASED;
-    assert_true(turn(&s, BEGUN_MS + 1000));
-    expect(&s, FORMAT_RELEASED, "begins in data format 9");
-}
-
-static void test_a_database_without_the_schema(void **state)
-{
-    (void)state;
-    struct stage s;
-    for (int silent = 0; silent < 2; silent++) {
-        lead(&s, FORMAT_NEWEST, FORMAT_NEWEST, true);
-        databases.format = 1;
-        databases.silent = silent != 0;
-        for (uint64_t ms = 0; ms < BEGINNING_DATABASE_MS; ms += 100) {
-            assert_false(turn(&s, BEGUN_MS + ms));
-        }
-        assert_true(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS + 1000));
-        assert_non_null(strstr(said, "format raise --to 9"));
-        expect(&s, 1, silent != 0 ? "PostgreSQL is silent" : "migrate up");
+    for (uint32_t reads = 0; reads < FORMAT_SERVED; reads++) {
+        lead(&s, reads, FORMAT_NEWEST);
+        assert_false(turn(&s, BEGUN_MS));
+        assert_false(turn(&s, BEGUN_MS + BEGINNING_MEMBERS_MS - 1));
+        assert_true(turn(&s, BEGUN_MS + BEGINNING_MEMBERS_MS));
+        expect_new_cluster(&s, FORMAT_RELEASED);
     }
 }
 
-/* Its last look may lack the time for an answer: then the one before counts. */
-static void test_a_database_that_falls_silent(void **state)
-{
-    (void)state;
-    struct stage s;
-    lead(&s, FORMAT_NEWEST, FORMAT_NEWEST, true);
-    databases.format = 1;
-    assert_false(turn(&s, BEGUN_MS));
-    databases.silent = true;
-    assert_false(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS - 1));
-    assert_true(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS));
-    expect(&s, 1, "not 9: run holdfastctl migrate up");
-}
-
-/* The next leadership waits as long as the first, and nothing of the old look is left. */
+/* The next leadership waits as long as the first. */
 static void test_leadership_is_lost(void **state)
 {
     (void)state;
     struct stage s;
-    lead(&s, FORMAT_NEWEST, FORMAT_NEWEST, true);
-    databases.silent = true;
+    lead(&s, 0, FORMAT_NEWEST);
     assert_false(turn(&s, BEGUN_MS));
-    assert_int_equal(databases.open, 1);
     beginning_reset(s.beginning);
-    assert_int_equal(databases.open, 0);
-    assert_false(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS));
-    databases.silent = false;
-    assert_true(turn(&s, BEGUN_MS + BEGINNING_DATABASE_MS + 10));
-    expect(&s, FORMAT_RELEASED, "");
+    assert_false(turn(&s, BEGUN_MS + BEGINNING_MEMBERS_MS));
+    assert_true(turn(&s, BEGUN_MS + 2 * BEGINNING_MEMBERS_MS));
+    expect_new_cluster(&s, FORMAT_RELEASED);
+}
+
+/* ---- a leader with older data ---- */
+
+static void load_format(struct stage *s, uint32_t format)
+{
+    struct command c = {.kind = COMMAND_INIT, .scope = STR_LITERAL("sys")};
+    c.init.shards = s->group.config.shards;
+    c.init.limits = s->group.config.limits;
+    assert_int_equal(apply_command(s->group.engine, 1, BEGUN_MS, &c).result, RESULT_OK);
+    if (format > FORMAT_INITIAL) {
+        c = (struct command){.kind = COMMAND_FORMAT_RAISE, .format_raise.format = format};
+        assert_int_equal(apply_command(s->group.engine, 2, BEGUN_MS, &c).result, RESULT_OK);
+    }
+}
+
+/* One entry does it, without waiting for a member. A rollback's hold is part of that entry. */
+static void test_older_data_is_raised(void **state)
+{
+    (void)state;
+    struct stage s;
+    for (uint32_t format = FORMAT_INITIAL; format < FORMAT_SERVED; format++) {
+        for (int is_on_hold = 0; is_on_hold < 2; is_on_hold++) {
+            lead(&s, 0, 0);
+            load_format(&s, format);
+            s.group.has_history_hold = is_on_hold != 0;
+            assert_true(turn(&s, BEGUN_MS));
+            assert_true(turn(&s, BEGUN_MS + 1));
+            assert_int_equal(entries_count, 1);
+            engine_apply(s.group.engine, 3, entries[0].data, entries[0].size, NULL, NULL);
+            assert_int_equal(engine_format(s.group.engine), FORMAT_SERVED);
+            assert_int_equal(engine_hold(s.group.engine),
+                             is_on_hold != 0 ? HOLD_REASON_ROLLBACK : HOLD_REASON_NONE);
+            end(&s);
+        }
+    }
+}
+
+static void test_a_raise_without_effect_is_repeated(void **state)
+{
+    (void)state;
+    struct stage s;
+    lead(&s, FORMAT_NEWEST, FORMAT_NEWEST);
+    load_format(&s, 2);
+    assert_true(turn(&s, BEGUN_MS));
+    entries[0].submit->cb(entries[0].submit, REPLICA_OUTCOME_UNKNOWN, 0);
+    assert_true(turn(&s, BEGUN_MS + 1));
+    assert_int_equal(entries_count, 2);
+    end(&s);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_newest_released_format),
-        cmocka_unit_test(test_an_older_member),
-        cmocka_unit_test(test_a_member_that_was_not_heard),
-        cmocka_unit_test(test_a_database_that_is_being_migrated),
-        cmocka_unit_test(test_a_database_without_the_schema),
-        cmocka_unit_test(test_a_database_that_falls_silent),
+        cmocka_unit_test(test_a_member_of_the_previous_release),
+        cmocka_unit_test(test_a_member_that_cannot_join_yet),
         cmocka_unit_test(test_leadership_is_lost),
+        cmocka_unit_test(test_older_data_is_raised),
+        cmocka_unit_test(test_a_raise_without_effect_is_repeated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

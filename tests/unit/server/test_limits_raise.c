@@ -14,8 +14,7 @@ static const struct command_limits in_force = {10, 10, 1000, 2000, 3000, 4000, 1
 static void expect_users(const struct command_limits *rooms, size_t count, uint32_t users)
 {
     struct command_limits out;
-    assert_int_equal(limits_raise_plan(&in_force, rooms, count, 3, &out),
-                     users > in_force.users_max);
+    assert_int_equal(limits_raise_plan(&in_force, rooms, count, &out), users > in_force.users_max);
     assert_int_equal(out.users_max, users);
     assert_int_equal(out.events_max, in_force.events_max);
     assert_int_equal(out.idempotency_retention_ms, in_force.idempotency_retention_ms);
@@ -52,24 +51,20 @@ static void test_each_limit_on_its_own(void **state)
     rooms[0].skus_max = 11;
     rooms[1].orders_max = 3001;
     rooms[0].leases_max = rooms[1].leases_max = 5; /* never lower */
-    rooms[0].events_max = rooms[1].events_max = 9000;
-    assert_true(limits_raise_plan(&in_force, rooms, 2, 6, &out));
+    assert_true(limits_raise_plan(&in_force, rooms, 2, &out));
     for (enum engine_limit i = LIMIT_SKUS; i <= LIMIT_EVENTS; i++) {
         assert_int_equal(command_limits_get(&out, i),
                          i == LIMIT_USERS ? 1001 : command_limits_get(&in_force, i));
     }
 }
 
-static void test_each_limit_needs_its_format(void **state)
+static void test_events_max(void **state)
 {
     (void)state;
     struct command_limits room = in_force, out;
     room.events_max = 9000;
-    assert_false(limits_raise_plan(&in_force, &room, 1, 6, &out));
-    assert_true(limits_raise_plan(&in_force, &room, 1, 7, &out));
+    assert_true(limits_raise_plan(&in_force, &room, 1, &out));
     assert_int_equal(out.events_max, 9000);
-    room.users_max = 9000;
-    assert_false(limits_raise_plan(&in_force, &room, 1, 2, &out));
 }
 
 int main(void)
@@ -78,7 +73,7 @@ int main(void)
         cmocka_unit_test(test_rolling_restart),
         cmocka_unit_test(test_a_member_that_does_not_report),
         cmocka_unit_test(test_each_limit_on_its_own),
-        cmocka_unit_test(test_each_limit_needs_its_format),
+        cmocka_unit_test(test_events_max),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -53,7 +53,7 @@ void archive_answer_free(struct archive_answer *answer)
 void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted,
                        enum archive_detail detail, archive_cb cb, void *ctx)
 {
-    assert_int_equal(detail, DETAIL_PLAIN);
+    assert_int_equal(detail, DETAIL_CONSUMED);
     (void)a, (void)id;
     asked.count++;
     asked.persisted = persisted;

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "engine/state/status.h"
+#include "proto/format.h"
 #include "server/group/reads/order_reads.h"
 #include "server/group/reads/read_requests.h"
 #include "server/group/reads/views.h"
@@ -32,10 +33,10 @@ uint64_t engine_index(const struct engine *e)
     return applied;
 }
 
-bool engine_initialized(const struct engine *e)
+uint64_t engine_format(const struct engine *e)
 {
     (void)e;
-    return initialized;
+    return initialized ? FORMAT_SERVED : 0;
 }
 
 bool views_answer(struct engine *e, const Holdfast__Request *request, Holdfast__Response *response,

@@ -23,7 +23,6 @@ static uint64_t applied, in_memory;
 static bool has_every_order, can_evict, is_archived;
 static uint32_t room;
 static const char *asker;
-static uint64_t format;
 
 static struct {
     unsigned count; /* of questions */
@@ -43,12 +42,6 @@ uint64_t engine_index(const struct engine *e)
 {
     (void)e;
     return applied;
-}
-
-uint64_t engine_format(const struct engine *e)
-{
-    (void)e;
-    return format;
 }
 
 uint64_t engine_events_acked(const struct engine *e, uint32_t shard)
@@ -94,7 +87,7 @@ void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted,
                        enum archive_detail detail, archive_cb cb, void *ctx)
 {
     (void)a;
-    assert_int_equal(detail, (format >= 5) + (format >= 9));
+    assert_int_equal(detail, DETAIL_SHELF);
     assert_int_equal(persisted, order_id_shard(id) + 1);
     asked.count++;
     asked.order = id;
@@ -182,7 +175,6 @@ static int set_up(void **state)
     f->group.archive = (struct archive *)(void *)f;
     f->recalls = recalls_create(&f->group);
     applied = 20;
-    format = 4;
     in_memory = asked.count = proposed.count = 0;
     has_every_order = can_evict = is_archived = false;
     room = UINT32_MAX;
@@ -255,7 +247,6 @@ static void test_totals_of_a_user(void **state)
     struct fixture *f = *state;
     struct submit_work work = {.count = 1};
     struct reply reply = {.result = RESULT_ARCHIVED, .detail = ARCHIVED_USER, .order = ORDER};
-    format = 7;
     in_memory = ORDER;
     assert_int_equal(recalls_answer(f->recalls, &work, &reply), HOLDFAST__STATUS__STATUS_BUSY);
     for (unsigned round = 1; round <= 2; round++) { /* stale totals are counted anew */
@@ -279,38 +270,11 @@ static void test_totals_of_a_user(void **state)
     assert_int_equal(recalls_figures(f->recalls)->recalled_total, 0);
 }
 
-/* What was read for format 4 lacks the units that a won dispute restores. */
-static void test_read_again_when_the_format_rises(void **state)
+static void test_shipped_units_are_recalled(void **state)
 {
     struct fixture *f = *state;
     struct reply reply;
-    assert_int_equal(ask(f, &reply), HOLDFAST__STATUS__STATUS_BUSY);
-    recalls_turn(f->recalls);
-    format = 5;
-    answer(ARCHIVE_FOUND);
-    assert_int_equal(proposed.count, 0);
-    recalls_turn(f->recalls);
-    answer(ARCHIVE_FOUND);
-    assert_int_equal(asked.count, 2);
-    assert_int_equal(proposed.count, 1);
-}
-
-/* A row can have shipped units in an older format, after a restore. No node of that format could read such a command. */
-static void test_only_format_9_recalls_shipped_units(void **state)
-{
-    struct fixture *f = *state;
-    struct reply reply;
-    format = 8;
     ask(f, &reply);
-    recalls_turn(f->recalls);
-    answer(ARCHIVE_FOUND);
-    assert_int_equal(proposed.command.order_recall.order.lines[0].shipped, 0);
-    apply(f, RESULT_ARCHIVED, 0);
-
-    recalls_turn(f->recalls);
-    format = 9;
-    answer(ARCHIVE_FOUND);
-    assert_int_equal(proposed.count, 1); /* It was read for format 8. */
     recalls_turn(f->recalls);
     answer(ARCHIVE_FOUND);
     assert_int_equal(proposed.command.order_recall.order.lines[0].shipped, 2);
@@ -659,9 +623,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_read_once_for_many, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_read_again_when_the_format_rises, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_only_format_9_recalls_shipped_units, set_up,
-                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_shipped_units_are_recalled, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_waiting_for_a_place, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_recall_begins_before_the_log, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_replays_and_notes_need_no_order, set_up, tear_down),

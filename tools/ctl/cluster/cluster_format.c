@@ -2,10 +2,12 @@
  * (docs/internals/design/engine.md). The leader decides whether it may be raised
  * (server/group/settings.c); what it refuses is printed in its words. */
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "proto/format.h"
-#include "proto/format_rules.h"
+#include "tools/ctl/cluster/survey.h"
 #include "tools/ctl/core/ctl.h"
 
 /* The members as the leader knows them. Returns the newest format that all of them read. */
@@ -32,6 +34,32 @@ static uint32_t put_members(json_t *record, const Holdfast__NodeStatusResult *s)
     return s->n_members > 0 ? common : 0;
 }
 
+void cluster_put_raise(json_t *record, const Holdfast__NodeStatusResult *leader)
+{
+    json_object_set_new(record, "raise_due_at",
+                        ctl_json_time(leader != NULL ? leader->raise_due_ms : 0));
+    json_object_set_new(record, "raise_waits_for",
+                        ctl_text_or_null(leader != NULL ? leader->raise_obstacle : NULL));
+}
+
+void cluster_say_raise(const Holdfast__NodeStatusResult *leader)
+{
+    if (leader == NULL || leader->raise_to == 0) {
+        return;
+    }
+    if (leader->raise_obstacle[0] != '\0') {
+        ctl_say("the raise to data format %" PRIu32 " waits, because %s", leader->raise_to,
+                leader->raise_obstacle);
+    } else if (leader->raise_due_ms != 0) {
+        char due[CLOCK_RFC3339_SIZE];
+        clock_format_rfc3339(leader->raise_due_ms, due);
+        ctl_say("the cluster raises itself to data format %" PRIu32
+                " at %s. Until then, you can roll back to the previous release. To end the wait, "
+                "run holdfastctl cluster format raise",
+                leader->raise_to, due);
+    }
+}
+
 static enum ctl_exit show(struct ctl *ctl)
 {
     Holdfast__Response *response;
@@ -50,13 +78,12 @@ static enum ctl_exit show(struct ctl *ctl)
     json_object_set_new(record, "not_released",
                         FORMAT_NEWEST > FORMAT_RELEASED ? json_integer(FORMAT_NEWEST)
                                                         : json_null());
+    cluster_put_raise(record, s);
     ctl_print(
         ctl,
         "format=IN FORCE, raised_at, readers=MEMBERS READ, raise_to=CAN BE RAISED TO, not_released",
         record);
-    if (possible) {
-        ctl_hint("holdfastctl cluster format raise --to %u (this cannot be undone)", released);
-    }
+    cluster_say_raise(s);
     ctl_free(response);
     return CTL_OK;
 }
@@ -66,78 +93,6 @@ static enum ctl_exit raise_format(struct ctl *ctl, uint32_t format)
     Holdfast__FormatRaise body = HOLDFAST__FORMAT_RAISE__INIT;
     body.format = format;
     return cluster_change_setting(ctl, ASK(FORMAT_RAISE, &body), "the format was not raised");
-}
-
-/* ---- the warnings of a raise ---- */
-
-#define WARNINGS_MAX 6
-
-/* By the format that is reached: what existing programs must expect, and what still follows the old rules. */
-static const char *const warnings[][WARNINGS_MAX] = {
-    [2] = {"an order that costs nothing is paid immediately",
-           "payments that format 1 rejected are missing from the list of payments to refund"},
-    [3] = {"in sales with open_to_all_at, only the shop can grant eligibility, unless you set "
-           "eligibility_granted_by to users"},
-    [5] = {"sku import assumes that a file's committed units may be unshipped orders of this "
-           "cluster. If the other system does not know these orders, add --column "
-           "unavailable=HEADING to your imports, or they can oversell",
-           "backend API keys can discount an order down to a total of 0, and the extras of payment "
-           "events count"},
-    [6] = {"your payment adapter must report every dispute with the reason chargeback, or a won "
-           "dispute can stay recorded as a refund",
-           "winning a dispute that was reported before the raise still removes the refunds that "
-           "you had recorded: record them again",
-           "an old checkout can still use a voucher that you removed before the raise",
-           "refunded orders become restockable, even if you have added their units by hand"},
-    [7] = {"a checkout that reports order_version must read it from the order, not assume 1",
-           "after a refunded price cut, a return can refund less: pay out refunded_now",
-           "without PostgreSQL, orders that left memory before the raise do not count against the "
-           "limits per user",
-           "stock that you added before the raise stays available to the buyers of closed sales",
-           "a pause that began before the raise keeps no hold",
-           "orders that were placed before the raise keep their exemption from strikes, and their "
-           "version"},
-    [8] = {"orders that were loaded from PostgreSQL before the raise make no room for new ones"},
-    [9] = {"if you have ever accepted a loss of PostgreSQL, run 'holdfastctl persist accept-loss' "
-           "again, so that the cluster records it",
-           "every sold unit counts as on hand: before you count with --on-hand, run 'holdfastctl "
-           "order ship --paid-before TIME'"},
-    [10] = {NULL},
-};
-_Static_assert(ARRAY_COUNT(warnings) == FORMAT_NEWEST + 1, "one row for each format");
-
-static void warn_of_format(uint32_t format)
-{
-#define RULE_BEFORE(name, since, before) [RULE_##name] = (before),
-    static const char *const corrected[] = {FORMAT_RULES(RULE_BEFORE)};
-#undef RULE_BEFORE
-    for (enum format_rule rule = 0; rule < ARRAY_COUNT(corrected); rule++) {
-        if (rule_format(rule) == format) {
-            ctl_say("format %u corrects this: %s", format, corrected[rule]);
-        }
-    }
-    for (size_t i = 0; i < WARNINGS_MAX && warnings[format][i] != NULL; i++) {
-        ctl_say("warning for format %u: %s", format, warnings[format][i]);
-    }
-}
-
-/* A confirmation's text is not enough, because --confirm skips it. */
-static enum ctl_exit warn_of_crossed_formats(struct ctl *ctl, uint64_t to)
-{
-    Holdfast__Response *response;
-    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    uint32_t from = response->node_status->format;
-    ctl_free(response);
-    for (uint32_t format = from + 1; format <= to && format <= FORMAT_NEWEST; format++) {
-        warn_of_format(format);
-    }
-    if (from < to) {
-        ctl_say("all differences are in docs/reference/upgraded-clusters.md");
-    }
-    return CTL_OK;
 }
 
 enum ctl_exit cluster_format(struct ctl *ctl)
@@ -151,24 +106,18 @@ enum ctl_exit cluster_format(struct ctl *ctl)
         }
         return show(ctl);
     }
-    if (!to->given) {
-        ctl_say("raise requires --to FORMAT: nothing was changed");
-        ctl_hint("holdfastctl cluster format, which shows whether a newer format is available");
-        return CTL_USAGE;
-    }
-    enum ctl_exit rv = warn_of_crossed_formats(ctl, to->u64);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    rv =
-        ctl_confirm(ctl, ctl_text(ctl, "to"),
-                    "releases that do not support format %" PRIu64
-                    " will no longer start on this data; this cannot be undone%s",
-                    to->u64,
-                    to->u64 > FORMAT_RELEASED
+    uint32_t format = to->given ? (uint32_t)to->u64 : FORMAT_RELEASED;
+    char name[16];
+    snprintf(name, sizeof name, "%" PRIu32, format);
+    enum ctl_exit rv =
+        ctl_confirm(ctl, name,
+                    "releases that do not support format %s will no longer start on this data; "
+                    "this cannot be undone%s",
+                    name,
+                    format > FORMAT_RELEASED
                         ? ". This format is not released yet: its layout may still change, and the "
                           "final release may be unable to open this data. Use it only for tests"
                         : "");
-    rv = rv == CTL_OK ? raise_format(ctl, (uint32_t)to->u64) : rv;
+    rv = rv == CTL_OK ? raise_format(ctl, format) : rv;
     return rv == CTL_OK ? show(ctl) : rv;
 }

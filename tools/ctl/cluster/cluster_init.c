@@ -17,7 +17,6 @@
 #include "base/clock.h"
 #include "base/str.h"
 #include "net/client/cluster_health.h"
-#include "proto/format.h"
 #include "proto/node/cluster_id.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/postgres/servers.h"
@@ -215,13 +214,6 @@ static void print(struct ctl *ctl, const struct survey *s, bool created)
                         (int)created, "leader_id", (json_int_t)s->leader_id, "nodes",
                         (json_int_t)s->count, "nodes_ready", (json_int_t)s->ready, "format",
                         (json_int_t)s->format));
-    if (created && s->format < FORMAT_RELEASED) {
-        ctl_say("the cluster was created with data format %u, because the PostgreSQL schema or a "
-                "member's software is too old for format %u. The leader's log has the details",
-                s->format, FORMAT_RELEASED);
-        ctl_hint("holdfastctl migrate up && holdfastctl cluster format raise --to %u --confirm %u",
-                 FORMAT_RELEASED, FORMAT_RELEASED);
-    }
     if (s->lacks_database) {
         ctl_say("the leader has no postgres-url, but the cluster is set to use PostgreSQL: events "
                 "will accumulate in memory until new orders are refused");

@@ -90,8 +90,7 @@ static void say_problems(const json_t *problems, size_t draws_count)
     }
 }
 
-/* Its warning is a member of its own, because programs of earlier releases may treat any item of "warnings" as an
- * alarm. */
+/* Its warning is a member of its own, because scripts may treat any item of "warnings" as an alarm. */
 static void put_backup(json_t *record, const struct cluster_view *view)
 {
     struct backup_health backup = backup_health_of(view);
@@ -153,6 +152,7 @@ json_t *survey_summarize(struct ctl *ctl, struct survey *s, size_t *draws_count)
     json_object_set_new(record, "warnings", warnings);
     json_object_set_new(record, "limits", limits_list(leader));
     put_backup(record, &s->view);
+    cluster_put_raise(record, leader);
     s->view.persist = NULL;
     ctl_free(persist);
     return record;
@@ -209,6 +209,7 @@ enum ctl_exit cluster_status(struct ctl *ctl)
         ctl_say("warning: %s", backup_warning);
     }
     survey_say_drained(&s);
+    cluster_say_raise(s.view.leader);
     rv = s.view.leader != NULL && json_array_size(problems) == 0 ? CTL_OK : CTL_FAILURE;
     json_decref(problems);
     json_decref(warnings);

@@ -40,9 +40,7 @@ static const struct ctl_command rows[] = {
      "does nothing and exits with status 0. The output field `created` shows whether it\n"
      "created the cluster.\n"
      "\n"
-     "The cluster uses the newest released data format. If the PostgreSQL schema or a member's\n"
-     "software is too old for that format, the command selects an older format and reports\n"
-     "this.",
+     "The cluster uses the newest released data format that all members read.",
      "holdfastctl cluster init --endpoints 10.0.0.1:7101\n"
      "holdfastctl cluster init --yes -o json\n",
      OPTIONS(
@@ -52,19 +50,18 @@ static const struct ctl_command rows[] = {
        POSTGRES_SERVERS),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_init},
     {"cluster format", "show or raise the data format",
-     "Shows the active data format, the formats that each member supports, and whether a newer\n"
-     "format can be activated. A new release can introduce a new data format, but the cluster\n"
-     "uses it only after an administrator raises the format. Until then, every node can be\n"
-     "downgraded to the previous release.\n"
+     "Shows the active data format, the formats that each member supports, and what the\n"
+     "automatic raise waits for. A new release can introduce a new data format. The cluster\n"
+     "activates it by itself, seven days after every node, connected gateway and backup\n"
+     "service runs that release and PostgreSQL is migrated. Until then, you can roll back to\n"
+     "the previous release.\n"
      "\n"
-     "With the action raise, the command activates the new format immediately. This cannot be\n"
-     "undone: releases that do not support the format can no longer start on the cluster's\n"
-     "data. The request is refused unless every member supports the format and PostgreSQL has\n"
-     "the required migrations (see 'migrate up'). The command first prints the warnings of\n"
-     "each format that the raise crosses.",
+     "The action raise skips the seven days. This cannot be undone: releases that do not\n"
+     "support the format can no longer start on the cluster's data. The request is refused\n"
+     "while one of the other conditions is not met, and while the cluster is on hold.",
      "holdfastctl cluster format\n",
      OPERANDS({"ACTION", CTL_CHOICE, NULL, "activate a newer format", .choices = "raise"}),
-     OPTIONS({"to", CTL_U64, "FORMAT", "with raise: the format to activate",
+     OPTIONS({"to", CTL_U64, "FORMAT", "with raise: the format to activate (default: the newest released one)",
         .min = 2, .max = UINT32_MAX}),
      .role = CTL_OPERATOR,
      .severe = true, .run = cluster_format},

@@ -29,4 +29,8 @@ void survey_say_drained(const struct survey *s);
  * many of the problems are draws that wait for their value. */
 json_t *survey_summarize(struct ctl *ctl, struct survey *s, size_t *draws_count);
 
+/* What the automatic raise of the data format waits for: as members of a record, and as a message. leader may be NULL. */
+void cluster_put_raise(json_t *record, const Holdfast__NodeStatusResult *leader);
+void cluster_say_raise(const Holdfast__NodeStatusResult *leader);
+
 #endif

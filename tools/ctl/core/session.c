@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/config/options.h"
+#include "net/client/cluster_health.h"
 #include "net/link/address.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
@@ -149,7 +150,10 @@ static void say_no_leader(struct ctl *ctl, const struct client_info *info, const
                                         &wrong) == CTL_OK;
     const Holdfast__NodeStatusResult *s = told ? response->node_status : NULL;
     bool waits = told && s->waiting_for[0] != '\0';
-    if (waits) {
+    char why[CLUSTER_OUTDATED_SIZE];
+    if (told && cluster_node_is_outdated(s, why)) {
+        ctl_say("%s", why);
+    } else if (waits) {
         ctl_say("no leader, so nothing was done. Node %" PRIu64 " has no data and waits for %s",
                 s->id, s->waiting_for);
     } else if (told && s->n_members > 0) {
