@@ -242,8 +242,7 @@ void archive_get_order(struct archive *a, uint64_t id, uint64_t persisted,
 {
     CHECK(id != 0);
     const struct archive_question question = {.id = id,
-                                              .with_consumed = detail >= DETAIL_CONSUMED,
-                                              .with_shelf = detail >= DETAIL_SHELF,
+                                              .with_shelf = detail == DETAIL_SHELF,
                                               .shard = order_id_shard(id),
                                               .persisted = persisted};
     ask_shard(a, &question, question.shard, cb, ctx);

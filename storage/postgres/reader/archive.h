@@ -84,7 +84,6 @@ struct archive_history {
     uint64_t before;          /* and only those before this event; 0: all */
     uint64_t persisted;       /* see archive_get_order */
     bool held_back;           /* of a ledger: only the entries about the units of lost orders */
-    bool is_table_optional;   /* without its table, the answer is ARCHIVE_ABSENT */
     struct audit_filter audit;
     struct archive_skus skus; /* of HISTORY_SHELF */
 };
@@ -123,7 +122,6 @@ int archive_create(const struct archive_config *config, struct archive **archive
 
 /* How much is read of a refunded order. Each level includes those before it. */
 enum archive_detail {
-    DETAIL_PLAIN,
     DETAIL_CONSUMED, /* line_view.consumed */
     DETAIL_SHELF,    /* consumed_shipped and written_off_event */
 };

@@ -146,8 +146,7 @@ static void finish(struct archive_reader *r, struct archive_request *request,
 
 static bool can_share_query(const struct archive_question *a, const struct archive_question *b)
 {
-    return a->id != 0 && b->id != 0 && a->with_consumed == b->with_consumed &&
-           a->with_shelf == b->with_shelf;
+    return a->id != 0 && b->id != 0 && a->with_shelf == b->with_shelf;
 }
 
 /* A search by SKU can take a good part of a second, so other questions go first until it has used half its time. */

@@ -82,8 +82,7 @@ static void put_order_query(const struct archive_question *q, const char *id, co
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %s), 1, 0, 0, 0,"
                  " o.id, %s, p.payment_id, (SELECT string_agg(",
                  shard, q->with_shelf ? WRITE_OFF_EVENT_SQL : "0");
-    put_line(q->with_consumed ? "c.units ->> l.sku" : "0",
-             q->with_shelf ? "h.units ->> l.sku" : "0", sql);
+    put_line("c.units ->> l.sku", q->with_shelf ? "h.units ->> l.sku" : "0", sql);
     text_appendf(sql,
                  ", '' ORDER BY l.line) FROM holdfast.order_lines l"
                  " WHERE l.order_id = %s AND l.shard = %s)",
@@ -97,7 +96,7 @@ static void put_order_query(const struct archive_question *q, const char *id, co
                  " AND shard = %s AND outcome IN ('paid', 'refund_due')"
                  " ORDER BY sequence + 0 DESC LIMIT 1) p" /* + 0: not by the primary key */
                  " ON true%s%s",
-                 id, shard, id, shard, q->with_consumed ? CONSUMED_SQL("p.outcome") : "",
+                 id, shard, id, shard, CONSUMED_SQL("p.outcome"),
                  q->with_shelf ? CONSUMED_SHIPPED_SQL : "");
 }
 
@@ -113,7 +112,7 @@ static void put_order_read(const struct archive_question *q, struct archive_sess
         put_order_query(q, id, shard, sql);
         return;
     }
-    int detail = q->with_consumed + q->with_shelf;
+    int detail = q->with_shelf ? DETAIL_SHELF : DETAIL_CONSUMED;
     if (!session->is_prepared[q->shard][detail]) {
         session->is_prepared[q->shard][detail] = true;
         text_appendf(sql, "PREPARE order_%u_%d (bigint) AS ", q->shard, detail);
@@ -394,7 +393,7 @@ void archive_write_batch_sql(const struct archive_question *const *questions, si
                              struct archive_session *session, uint64_t timeout_ms, struct text *sql)
 {
     const struct archive_question *q = questions[0];
-    int detail = q->with_consumed + q->with_shelf;
+    int detail = q->with_shelf ? DETAIL_SHELF : DETAIL_CONSUMED;
     struct text ids = TEXT_INIT;
     struct text shards = TEXT_INIT;
     for (size_t i = 0; i < count; i++) {

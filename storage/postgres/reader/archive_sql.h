@@ -26,8 +26,8 @@
 
 struct archive_question {
     uint64_t id;        /* 0: a list */
-    bool with_consumed; /* line_view.consumed */
-    bool with_shelf;    /* of one order, with with_consumed: see DETAIL_SHELF */
+    bool with_consumed; /* of a list: line_view.consumed, which one order always has */
+    bool with_shelf;    /* of one order: see DETAIL_SHELF */
     struct order_filter filter;
     uint32_t limit;
     uint32_t shard;         /* of the order, or of filter.user */

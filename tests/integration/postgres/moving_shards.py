@@ -158,7 +158,12 @@ class MovingShards(unittest.TestCase):
             self.cluster.ctl(*words, status=FAILURE, says=("shard 3 is on no PostgreSQL server", cure))
         self.assertIn(cure, fetch(f"http://{self.http}/readyz?verbose").body.decode())
         self.assertIn(b"holdfast_persist_shards_missing 1\n", fetch(f"http://{self.http}/metrics").body)
+        # An upgrade has come in between: `migrate up` waits for the move, so only that move may run before it.
+        for server in self.servers:
+            self.rows(server, "DELETE FROM holdfast.schema_migrations WHERE version > 36")
         self.command(OK, *cure.split()[1:])
+        self.command(REFUSED, "shard", "move", "3", "--to", "main", says="is not migrated")
+        self.command(OK, "migrate", "up")
         self.cluster.wait("all is well again", lambda: self.cluster.ctl_succeeds("status"), PATIENCE_S)
 
     def erase(self):

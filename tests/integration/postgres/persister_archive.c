@@ -73,7 +73,7 @@ static void ask(struct reader *r, struct question *q, uint64_t id, uint64_t pers
 {
     *q = (struct question){.reader = r};
     r->open++;
-    archive_get_order(r->archive, id, persisted, false, answered_cb, q);
+    archive_get_order(r->archive, id, persisted, DETAIL_CONSUMED, answered_cb, q);
     assert_null(q->answer); /* never before it returns */
 }
 
