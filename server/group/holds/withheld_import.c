@@ -19,7 +19,7 @@
 #define RETRY_MS      2000
 
 enum step {
-    STEP_FLUSH, /* Commands that were queued before the raise was applied have no withheld_change. */
+    STEP_FLUSH,   /* Queued commands may still change the ledger. */
     STEP_FLUSHED, /* They have been applied. */
     STEP_PERSIST,
     STEP_READ,

@@ -6,7 +6,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "proto/format_rules.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -239,15 +238,14 @@ static bool is_new_rehearsal(const struct losses *l, const char *sale)
     return false;
 }
 
-/* An entry sku.put that sets a floor has the text "floor -50; Mug". Returns false if this one only has a title. */
-static bool read_floor(const struct losses *l, const json_t *entry, int64_t *floor,
-                       const char **title)
+/* An entry sku.put that sets a floor has the text "floor -50; Mug". Returns false if this one only has a title.
+ * A title of that form from before data format 9 is taken for a floor, because a lost raise need not leave an audit entry. */
+static bool read_floor(const json_t *entry, int64_t *floor, const char **title)
 {
     static const char prefix[] = "floor ";
     const char *text = losses_text(entry, "reason");
     char *end, canonical[32];
-    if (strncmp(text, prefix, strlen(prefix)) != 0 ||
-        !losses_was_written_in(l, entry, rule_format(RULE_SHELF_IS_KNOWN))) {
+    if (strncmp(text, prefix, strlen(prefix)) != 0) {
         return false;
     }
     *floor = strtoll(text + strlen(prefix), &end, 10);
@@ -257,12 +255,11 @@ static bool read_floor(const struct losses *l, const json_t *entry, int64_t *flo
 }
 
 /* An entry that sets no floor has only the title, unless that looks like a floor: "floor kept; floor 3". */
-static void add_title_command(const struct losses *l, json_t *row, const json_t *entry)
+static void add_title_command(json_t *row, const json_t *entry)
 {
     static const char prefix[] = "floor kept; ";
     const char *text = losses_text(entry, "reason");
-    bool has_prefix = strncmp(text, prefix, strlen(prefix)) == 0 &&
-                      losses_was_written_in(l, entry, rule_format(RULE_SHELF_IS_KNOWN));
+    bool has_prefix = strncmp(text, prefix, strlen(prefix)) == 0;
     const char *title = has_prefix ? text + strlen(prefix) : text;
     if (has_prefix && strlen(text) > REASON_SIZE_MAX - UTF8_CHARACTER_SIZE_MAX) {
         losses_describe(row, "; the audit entry may have cut off the end of its title");
@@ -274,12 +271,12 @@ static void add_title_command(const struct losses *l, json_t *row, const json_t 
                        shell_word(losses_text(entry, "about")));
 }
 
-static void add_sku_command(const struct losses *l, json_t *row, const json_t *entry)
+static void add_sku_command(json_t *row, const json_t *entry)
 {
     const char *sku = losses_text(entry, "about"), *text = losses_text(entry, "reason"), *title;
     int64_t floor;
-    if (!read_floor(l, entry, &floor, &title)) {
-        add_title_command(l, row, entry);
+    if (!read_floor(entry, &floor, &title)) {
+        add_title_command(row, entry);
         return;
     }
     /* The floor can have pushed the end of the title out of the entry. A text is cut between characters. */
@@ -335,7 +332,7 @@ static void list_entry(struct losses *l, const json_t *entry)
     if (puts_sku && losses_number(entry, "amount") > 0) {
         (void)losses_add_kit_command(l, row, entry);
     } else if (puts_sku) {
-        add_sku_command(l, row, entry);
+        add_sku_command(row, entry);
     } else if (strcmp(action, "sale.draw") == 0) {
         losses_add_command(row, "command", "sale draw --yes -- %s %s", shell_word(about),
                            shell_word(reason));
