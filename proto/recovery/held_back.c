@@ -1,10 +1,9 @@
-/* See held_back.h. Programs older than release 0.3.0, and imports in data format 1, ignore held-back units. */
+/* See held_back.h. */
 #include "proto/recovery/held_back.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/clock.h"
 
@@ -149,9 +148,4 @@ bool held_back_has_no_ledger(Holdfast__Status status)
 {
     return status == HOLDFAST__STATUS__STATUS_UNSUPPORTED ||
            status == HOLDFAST__STATUS__STATUS_NOT_FOUND;
-}
-
-int64_t held_back_units(const struct held_back *h)
-{
-    return MIN(MAX(h->units, 0) + h->departed, h->units_after);
 }

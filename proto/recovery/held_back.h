@@ -1,12 +1,12 @@
 /* held_back: the units of orders that a restore has lost, as the stock ledger records them.
  * docs/internals/design/backups.md
  *
- * Before data format 9, the ledger is the only record of these units. Later formats have a figure for them (withheld.h), and
- * still write the entries, for imports that need their time and for programs of earlier releases. There are four kinds:
+ * Each SKU has a figure for these units (withheld.h). The entries give the leader its changes of that figure, give imports their
+ * time, and are the only record in data from before format 9. There are four kinds:
  *
  *     a count that changes nothing   "7 held back for lost orders at 2026-12-20T13:31:02.114Z"
  *     an adjustment that adds units  "lost order 0000A1C000R07"
- *     a count that changes nothing   "lost order 0000A1C000R07: 2 shipped"; since format 9
+ *     a count that changes nothing   "lost order 0000A1C000R07: 2 shipped"
  *     a count that changes nothing   "3 shipped or written off, not held back for lost orders at 2026-12-20T13:31:02.114Z"
  *
  * The first is separate from the write-off, which also includes other losses and may not be needed at all. It names the
@@ -73,8 +73,5 @@ bool held_back_add_page(struct held_back *h, const Holdfast__Response *page);
 
 /* Whether a response to ListStockChanges says that there is no such ledger, as opposed to one that cannot be read now. */
 bool held_back_has_no_ledger(Holdfast__Status status);
-
-/* The units that a restore has recorded after h->after_ms, and that may not be released. It includes departed ones. */
-int64_t held_back_units(const struct held_back *h);
 
 #endif

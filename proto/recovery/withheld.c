@@ -11,7 +11,11 @@ enum withheld_source withheld_source_of(const Holdfast__NodeStatusResult *leader
     if (!held_back_is_possible(leader)) {
         return WITHHELD_NONE;
     }
-    return leader->knows_withheld ? WITHHELD_IN_SKU : WITHHELD_IN_LEDGER;
+    if (leader->knows_withheld) {
+        return WITHHELD_IN_SKU;
+    }
+    bool is_starting = leader->term == 0;
+    return leader->persister_configured || is_starting ? WITHHELD_AWAITED : WITHHELD_NONE;
 }
 
 int64_t withheld_of_sku(const Holdfast__Sku *sku)

@@ -9,9 +9,9 @@
 #include "proto/node.pb-c.h"
 
 enum withheld_source {
-    WITHHELD_NONE,      /* the cluster was never restored, so nothing must be read */
-    WITHHELD_IN_SKU,    /* the SKU's fields: withheld_of_sku */
-    WITHHELD_IN_LEDGER, /* older data formats: held_back.h */
+    WITHHELD_NONE,    /* the cluster was never restored, or has no PostgreSQL that could tell */
+    WITHHELD_IN_SKU,  /* the SKU's fields: withheld_of_sku */
+    WITHHELD_AWAITED, /* the leader is importing them: server/group/holds/withheld_import.h */
 };
 
 /* Where the withheld units of this cluster are found. */
