@@ -188,7 +188,6 @@ static void learn_status(struct client *c, struct client_node *node,
     node->leader_id = s->leader_id;
     node->ready = s->ready;
     node->passes_on = s->passes_on;
-    node->serves_backup = s->serves_backup;
     node->startup_phase = s->startup_phase;
     node->startup_done = s->startup_done;
     node->startup_total = s->startup_total;
@@ -688,7 +687,6 @@ void client_get_info(const struct client *c, struct client_info *info)
                                         .applied_index = n->applied_index,
                                         .time_ms = n->time_ms,
                                         .ready = n->ready,
-                                        .serves_backup = n->serves_backup,
                                         .startup_phase = n->startup_phase,
                                         .startup_done = n->startup_done,
                                         .startup_total = n->startup_total};

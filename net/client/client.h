@@ -235,7 +235,7 @@ struct client_node_info {
     char trouble[CLIENT_TROUBLE_SIZE]; /* why it is not; "" while nothing is known */
     uint64_t term, applied_index;      /* as it last said */
     int64_t time_ms;
-    bool ready, serves_backup;
+    bool ready;
     uint32_t startup_phase; /* as in NodeStatusResult */
     uint64_t startup_done, startup_total;
 };

@@ -77,7 +77,7 @@ struct client_node {
     uint64_t mark_ms;
     uint64_t lacks;   /* a read waited in vain for this index: no reader until it is applied */
     uint64_t quit_ms; /* a read was left unanswered: no reader until it is heard after that */
-    bool ready, passes_on, serves_backup;
+    bool ready, passes_on;
     uint32_t startup_phase;
     uint64_t startup_done, startup_total;
 };
