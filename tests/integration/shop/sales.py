@@ -45,7 +45,7 @@ def drafts():
     status, sale, headers = wait("the draft is visible", lambda: (
         a if (a := http("GET", "/v1/sales/next", who="backend", local=True))[0] == 200 else None))
     assert (status, sale["draft"], headers["cache-control"]) == (200, True, "no-store")
-    assert sale["changed_by"].startswith("holdfastctl"), sale
+    assert sale["changed_by"] == "local", sale
     refused = ctl("order", "place", "next", "--user", "ann", "--line", "thing", status=4)
     assert "NOT_FOUND" in refused, refused
     change("next", draft=False)
@@ -102,7 +102,7 @@ def history():
         assert status == 200 and page["next_cursor"], page
         newest = brief(page["items"])
         assert newest[0][0] == version and newest[0][3] == {"paused": {"old": False, "new": True}}, newest
-        assert newest[0][1].startswith("holdfastctl"), newest
+        assert newest[0][1] == "local", newest
         assert newest[1] == (version - 1, "admin", "thing", {"unit_price": {"old": 100, "new": 90}}), newest
         assert newest[2] == (version - 2, "admin", None, {"title": {"old": "Ann's", "new": "Again"},
                                                           "token_claims": {"old": [], "new": [claim]}}), newest

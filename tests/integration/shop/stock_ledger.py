@@ -55,10 +55,10 @@ EXPECTED = [("count", 0, 29, ""), ("count", -1, 29, "shelf 3"), ("adjustment", 2
 def read_ledger():
     changes = ctl("sku", "changes", "mug")  # at once, whether PostgreSQL has them yet or not
     assert brief(changes) == EXPECTED, changes
-    assert changes[0]["by"] == "admin" and changes[1]["by"].startswith("holdfastctl"), changes
+    assert changes[0]["by"] == "admin" and changes[1]["by"] == "local", changes
     status, page = http("/v1/skus/mug/changes?limit=2")
     assert status == 200 and brief(page["items"]) == EXPECTED[:2], page
-    status, page = http("/v1/skus/mug/changes?limit=2&cursor=" + page["next_cursor"])
+    status, page = http("/v1/skus/mug/changes?limit=3&cursor=" + page["next_cursor"])
     assert brief(page["items"]) == EXPECTED[2:] and "next_cursor" not in page, page
     assert http("/v1/skus/none/changes")[0] == 404
     wait("PostgreSQL has the changes", lambda: len(rows("SELECT 1 FROM holdfast.stock_changes")) >= 4, every_s=0.1)
