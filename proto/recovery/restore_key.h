@@ -7,7 +7,7 @@
 
 #include "proto/command/command.h"
 
-/* Since format 9, the name of a step begins with this if its refund or exchange must get command.is_booked. */
+/* The name of a step begins with this if its refund or exchange must get command.is_booked. */
 #define RESTORE_STEP_BOOKED "booked-"
 
 /* Writes the key of one step in a list of losses. last_index identifies the restore, and id the order or SKU. */

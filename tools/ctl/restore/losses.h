@@ -37,7 +37,7 @@ struct losses_sequences {
 
 /* What remains of the backup's data format: losses_origin.c. */
 struct losses_origin {
-    uint32_t format; /* of the backup, at least; the lost history can have raised it */
+    uint32_t format; /* of the backup, or 0 if it is unknown; the lost history can have raised it */
     /* A SKU with a lower stock version still has the figures of the backup. */
     uint64_t unchanged_below;
     /* An earlier release began to settle the losses in that format, and did not book refunds in advance (losses_booked.c). */

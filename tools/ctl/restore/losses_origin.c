@@ -34,14 +34,14 @@ void losses_mark_backup_format(const struct ctl_servers *s, const char *cluster,
         char *literal = PQescapeLiteral(c, mark, strlen(mark));
         if (literal != nullptr) {
             snprintf(sql, sizeof sql, "COMMENT ON TABLE holdfast.set_aside IS %s", literal);
-            /* Without the mark, the list assumes the oldest format, and only warns of more. */
+            /* Without the mark, the format is unknown, and the list only warns of more. */
             (void)postgres_execute(c, sql);
         }
         PQfreemem(literal);
     }
 }
 
-/* Returns FORMAT_OLDEST if an earlier release has adopted the database, because it left no mark. */
+/* Returns 0 if an earlier release has adopted the database, because it left no mark. */
 static uint32_t read_backup_format(PGconn *c, const char *cluster)
 {
     char mark[128];
@@ -50,7 +50,7 @@ static uint32_t read_backup_format(PGconn *c, const char *cluster)
                        "SELECT m FROM obj_description('holdfast.set_aside'::regclass, 'pg_class') m"
                        " WHERE m ILIKE '%" MARK_MIDDLE "' || $1",
                        cluster, mark, sizeof mark);
-    return found == 1 ? (uint32_t)strtoul(mark, nullptr, 10) : FORMAT_OLDEST;
+    return found == 1 ? (uint32_t)strtoul(mark, nullptr, 10) : 0;
 }
 
 /* Returns the format that an audit entry has put in force, or 0. It is about "format 6". */

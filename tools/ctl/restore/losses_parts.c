@@ -175,7 +175,7 @@ static json_t *find_ordered(const struct losses *l)
 static void list_lost_parts(struct losses *l)
 {
     json_t *created = find_created(l), *ordered = find_ordered(l), *value;
-    bool may_be_kit = l->origin.format >= PARTS_FORMAT;
+    bool may_be_kit = l->origin.format == 0 || l->origin.format >= PARTS_FORMAT;
     const char *sku;
     json_object_foreach(created, sku, value)
     {
