@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A node of today's build on the data of an earlier one: README.md.
 
-Usage: check.py BUILD [DIR…]      default: every v* beside this file
+Usage: check.py BUILD [DIR…]      default: every format* beside this file
 """
 import datetime
 import json
@@ -19,6 +19,7 @@ from faultclock import FaultClock  # noqa: E402
 from node_link import Link, fields, message  # noqa: E402
 
 MARKED_DIGEST, CHECK_INVARIANTS = 41, 44
+SERVED = 9  # the format to which a leader raises older data
 
 
 def written_at(golden):
@@ -56,6 +57,7 @@ class Old(Cluster):
             self.node(1).start()
             self.start_gateway()
             self.wait_ready()
+            assert self.ctl_json("cluster", "format")["format"] >= SERVED
         except BaseException:
             self.close()
             raise
@@ -156,16 +158,15 @@ def check(build, directory):
         check_answers(c)
         assert c.stage.expect(200, "GET", f"/v1/orders/{order}", who="backend").json["status"] == "paid"
         c.sound()
-    if c.golden["snapshot"]:
-        with Old(build, directory, restored=True) as c:
-            assert c.stage.place("sale2", "newcomer", "too-early", sku="B2").code == "ON_HOLD"
-            c.ctl("cluster", "resume", "--yes")
-            check_views(c, restored=True)
-            check_reads(c)
-            check_answers(c)
-            check_new_work(c)
-            c.sound()
-    print(f"{directory.name}: read and carried on" + (", restored" if c.golden["snapshot"] else ""), flush=True)
+    with Old(build, directory, restored=True) as c:
+        assert c.stage.place("sale2", "newcomer", "too-early", sku="B2").code == "ON_HOLD"
+        c.ctl("cluster", "resume", "--yes")
+        check_views(c, restored=True)
+        check_reads(c)
+        check_answers(c)
+        check_new_work(c)
+        c.sound()
+    print(f"{directory.name}: read, carried on and restored", flush=True)
 
 
 def main():

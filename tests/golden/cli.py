@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that holdfastctl gives programs what earlier releases gave them: JSON, `-o plain` and exit statuses.
+"""Checks that holdfastctl gives programs what release 0.7.0 gave them: JSON, `-o plain` and exit statuses.
 
     cli.py BUILD                    runs cli_script.py once with the programs in BUILD, and compares with each cli-COMMIT/
     cli.py --record COMMIT BUILD    writes output.jsonl and commands.txt in cli-COMMIT/; BUILD is that of the release
@@ -36,7 +36,7 @@ from private_pg import PrivatePostgres  # noqa: E402
 from processes import PATIENCE_S, Process, free_port, wait_until  # noqa: E402
 
 FORMATS = ("json", "plain")
-INPUTS = HERE / "cli-feda2b08"
+INPUTS = HERE / "cli-28541482"
 STOCK_BETTER_S = 10  # engine/sales/stock_report.c
 TIME = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{3})?Z"
 FIXED_TIME = r"(?:2020|21\d\d|9999)-01-01T00:00:00(?:\.000)?Z"  # those that the script names, and the end of a catalogue

@@ -18,15 +18,7 @@ NOT_PINNED = {
 }
 
 # Values that a newer data format changes on purpose, as cli.py reports them. Each needs an upgrade note in the changelog.
-DIFFERENCES = {
-    # From format 7 on, a replacement continues the version of its order.
-    "order list --sale s: json/2/version is 4, was 2",
-    "order list --sale s: plain/2/10 is '4', was '2'",
-    # From format 9 on, the units that a lost order wrote off cannot be released.
-    "cluster resume --yes: json/4/details/held_back/large is missing",
-    "cluster resume --yes: json/4/release_command is None, was '<text>'",
-    "cluster resume --yes: json/4/release_steps is [], was [{'arguments': '<list>'}]",
-}
+DIFFERENCES = set()
 
 # JSON members of any command of which only the type is pinned. Times and unnamed order ids are recognised by their form.
 VARYING_MEMBERS = """
@@ -140,7 +132,7 @@ postgres-servers-file = $dir/servers
 """
 
 OPEN = "--opens 2020-01-01T00:00:00Z --closes 2120-01-01T00:00:00Z"
-FEDA2B08 = f"""
+FIRST_CLUSTER = f"""
 version
 no-such-command
 sku
@@ -391,8 +383,8 @@ demo status --dir $dir/demo # rows=any
 demo down --dir $dir/demo --wipe --yes
 """
 
-# What 3e526ac3 added, on the restored cluster.
-ADDED_IN_3E526AC3 = f"""
+# The cluster that was restored from the first one.
+RESTORED_CLUSTER = f"""
 ! start 1 10s $restored
 ! ready
 cluster resume --dry-run # rows=any
@@ -434,8 +426,8 @@ config import $dir/exported --root $dir/etc --passphrase-file $dir/root.key # ro
 config import $dir/exported --root $dir/etc --passphrase-file $dir/small.ini
 """
 
-# What 230a38fc added, on the same cluster, which is then recovered from the backup that lacks all this.
-ADDED_IN_230A38FC = f"""
+# The same cluster, which is then recovered from the backup that lacks all this.
+AFTER_THE_BACKUP = f"""
 ! start 1 10s $restored
 ! ready
 sale put gifts --currency EUR --offer small=0 --offer large=2.50 --free-orders-wait {OPEN}
@@ -461,8 +453,8 @@ recover $dir/continuous --dir $dir/lost --dry-run # rows=first
 recover $dir/continuous --dir $dir/lost --yes
 """
 
-# What release 0.6.0 added, on the recovered cluster. That is restored again with many kinds of loss, and then rolled back.
-ADDED_IN_0_6_0 = f"""
+# The recovered cluster. It is restored again with many kinds of loss, and then rolled back.
+RECOVERED_CLUSTER = f"""
 ! start_recovered
 ! ready
 cluster resume --yes
@@ -588,8 +580,8 @@ cluster apply-losses $dir/losses.json --yes
 cluster resume --overrule --yes
 """
 
-# What release 0.7.0 added, on a new cluster. That is then restored, and loses shipments, a floor and orders.
-ADDED_IN_0_7_0 = """
+# A new cluster that records shipments. It is then restored, and loses shipments, a floor and orders.
+SHIPPING_CLUSTER = """
 ! stop
 ! replace_databases
 migrate up # rows=first
@@ -703,13 +695,7 @@ sku get bowl
 setup --dir $dir/host --postgres none --shop-system yes --dry-run # rows=first
 """
 
-# Each script begins with the one before it, so one run of the last serves all recordings.
+# The script of a later release begins with the one before it, so one run of the last serves all recordings.
 SCRIPTS = {
-    "feda2b08": FEDA2B08,
-    "3e526ac3": FEDA2B08 + ADDED_IN_3E526AC3,
-    "230a38fc": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,
-    "ebd44226": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC,  # It added no command and no option.
-    "f3fe8cb5": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0,
-    "23f6113c": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0,
-    "4da9308e": FEDA2B08 + ADDED_IN_3E526AC3 + ADDED_IN_230A38FC + ADDED_IN_0_6_0 + ADDED_IN_0_7_0,
+    "28541482": FIRST_CLUSTER + RESTORED_CLUSTER + AFTER_THE_BACKUP + RECOVERED_CLUSTER + SHIPPING_CLUSTER,
 }

@@ -4,7 +4,7 @@
     columns.py              each table of columns.txt begins a table of holdfastctl
     columns.py --list       prints the tables that there are, for columns.txt
 
-programs.py compares what is printed; this also covers commands that it does not run.
+cli.py compares what is printed; this also covers commands that it does not run.
 """
 import pathlib
 import re

@@ -1,21 +1,22 @@
 #!/usr/bin/env python3
-"""Today's `migrate up` on the database of an earlier version, then today's node on its data: README.md.
+"""Today's node on the data and the database of an earlier version, before and after `migrate up`: README.md.
 
-Usage: database.py BUILD [DIR…]      default: every v* beside this file that has a database
+Usage: database.py BUILD [DIR…]      default: every format* beside this file that has a database
 
 No row that was there may be lost or say anything else afterwards, and node and database must agree.
 """
 import lzma
 import pathlib
-import subprocess
 import sys
 import time
 
 from check import HERE, Old, check_new_work
+from old_orders import check_old_orders
 
 sys.path.append(str(HERE.parent / "support"))
 from private_pg import PrivatePostgres  # noqa: E402
 
+SCHEMA_SERVED = 37  # Nodes neither read nor write an older schema.
 TABLES = """SELECT c.relname, string_agg(quote_ident(a.attname), ', ' ORDER BY a.attnum)
     FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
     WHERE c.relnamespace = 'holdfast'::regnamespace AND c.relkind IN ('r', 'p') AND NOT c.relispartition
@@ -48,23 +49,46 @@ class Database:
         return {**{what: self.rows(statement) for what, statement in SUMS.items()}, **tables}
 
 
+def sell_before_the_migration(c: Old) -> None:
+    """The events wait in memory. The node stops afterwards, so that only the migration can change rows."""
+    c.wait("the advice to migrate", lambda: any("holdfastctl migrate up" in warning
+                                                for warning in c.ctl_json("status", status=None)["warnings"]))
+    check_new_work(c)
+    assert c.node(1).status()["events_pending"] > 0
+    c.node(1).stop()
+
+
+def migrate(c: Old, database: Database, columns: dict[str, str], before: dict[str, object]) -> None:
+    for _ in range(2):  # the second has nothing to do
+        c.ctl("migrate", "up", "--postgres-url", database.url)
+        after = database.content(columns)
+        changed = {what: (rows, after[what]) for what, rows in before.items() if after[what] != rows}
+        assert not changed, f"other rows than before: {changed}"
+
+
 def check(build: pathlib.Path, server: PrivatePostgres, directory: pathlib.Path) -> None:
     database = Database(server, directory)
     columns = database.columns()
     before = database.content(columns)
     assert all(before[what] for what in SUMS), before
-    for _ in range(2):  # the second has nothing to do
-        subprocess.run([build / "tools/ctl/holdfastctl", "migrate", "up", "--postgres-url", database.url], check=True,
-                       stdout=subprocess.DEVNULL, timeout=120)
-        after = database.content(columns)
-        changed = {what: (rows, after[what]) for what, rows in before.items() if after[what] != rows}
-        assert not changed, f"other rows than before: {changed}"
-    with Old(build, directory, options=["--postgres-url", database.url]) as c:
+    is_migrated = int(database.rows("SELECT max(version) FROM holdfast.schema_migrations")[0]) >= SCHEMA_SERVED
+    c = Old(build, directory, options=["--postgres-url", database.url])
+    if is_migrated:
+        migrate(c, database, columns, before)
+    with c:
+        if not is_migrated:
+            sell_before_the_migration(c)
+            migrate(c, database, columns, before)
+            c.node(1).start()
+            c.wait_ready()
+            c.wait("the gateway has a leader",
+                   lambda: c.stage.call("GET", "/v1/skus/A1?consistency=strong", who="backend").status == 200)
         for _ in range(2):  # as it was, and with new work
             c.ctl("audit", "--postgres-url", database.url, "--wait", "60s", timeout=120)
             order = check_new_work(c)
             c.stage.expect(200, "POST", f"/v1/orders/{order}/refund", {"restock": True}, who="admin", listener="admin",
                            key=f"refund-{time.time_ns()}")
+        check_old_orders(c)
         c.ctl("audit", "--postgres-url", database.url, "--wait", "60s", timeout=120)
     print(f"{directory.name}: {len(columns)} tables migrated, audit green", flush=True)
 

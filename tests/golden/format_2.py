@@ -1,6 +1,6 @@
 """What data format 2 brought, some of each, written through the gateway: for make.
 
-    write(cluster, part, post, data_format)      part, post: as in make's write_state
+    write(cluster, part, post)      part, post: as in make's write_state
     views(cluster, part)            afterwards: {path: what the gateway answers}
 """
 import datetime
@@ -21,9 +21,8 @@ def at(seconds: float) -> str:
 class Shop:
     """Names end with the part, so that each part has its own."""
 
-    def __init__(self, cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
+    def __init__(self, cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
         self.cluster, self.stage, self.part, self.post = cluster, cluster.stage, str(part), post
-        self.data_format = data_format
 
     def name(self, text: str) -> str:
         return text + self.part
@@ -112,9 +111,8 @@ def write_payments(shop: Shop) -> None:
 def write_sales(shop: Shop) -> None:
     """Options of sales, and all that changes one."""
     rights, sku = shop.name("claims"), shop.name("C")
-    asked = {"eligibility_granted_by": "users"} if shop.data_format >= 3 else {}  # as it always was before
     shop.stage.put_sale(rights, [sku], eligibility_required=True, open_to_all_at="2100-01-01T00:00:00Z", figures_hidden=True,
-                        token_claims=[{"name": "captcha_at", "max_age_ms": 600000}], **asked)
+                        token_claims=[{"name": "captcha_at", "max_age_ms": 600000}], eligibility_granted_by="users")
     user, proof = shop.name("person"), {"captcha_at": int(time.time())}
     shop.as_user(user, f"/v1/sales/{rights}/eligibilities", {}, "right", **proof)
     shop.as_user(user, "/v1/orders", {"sale_id": rights, "lines": [{"sku": sku, "quantity": 1}]}, "proved", **proof)
@@ -175,8 +173,8 @@ def views(cluster: Cluster, part: int) -> dict[str, dict]:
     return read_views(cluster, part, paths, sales)
 
 
-def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
-    shop = Shop(cluster, part, post, data_format)
+def write(cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
+    shop = Shop(cluster, part, post)
     write_stock(shop)
     write_orders(shop)
     write_payments(shop)

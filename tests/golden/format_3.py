@@ -67,8 +67,8 @@ def views(cluster: Cluster, part: int) -> dict[str, dict]:
     return read_views(cluster, part, [f"/v1/sales/{sale}{part}" for sale in sales], sales)
 
 
-def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
-    shop = Shop(cluster, part, post, data_format)
+def write(cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
+    shop = Shop(cluster, part, post)
     write_invitations(shop)
     write_returned_money(shop)
     write_versions(shop)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from cluster import Cluster
 
 
-def write(cluster: Cluster, part: int, _: Callable[..., dict], __: int) -> None:
+def write(cluster: Cluster, part: int, _: Callable[..., dict]) -> None:
     """Entries of the audit log, a credential that was revoked, and what the pages of sales show."""
     sku = f"signed{part}"
     cluster.ctl("sku", "put", sku, "--title", "Signed")

@@ -110,8 +110,8 @@ def views(cluster: Cluster, part: int) -> dict[str, dict]:
     return read_views(cluster, part, paths, SALES)
 
 
-def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
-    shop = Shop(cluster, part, post, data_format)
+def write(cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
+    shop = Shop(cluster, part, post)
     for sku in ("cap", "scarf"):
         stock(shop, sku, 100)
     write_checkouts(shop)

@@ -182,8 +182,8 @@ def views(cluster: Cluster, part: int) -> dict[str, dict]:
     return read_views(cluster, part, paths, SALES)
 
 
-def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
-    shop = Shop(cluster, part, post, data_format)
+def write(cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
+    shop = Shop(cluster, part, post)
     for sku in ("mug", "cup", "sticker"):
         stock(shop, sku, 100)
     if has_past(cluster):

@@ -53,7 +53,7 @@ def unrecorded_shop(cluster: Cluster, part: int) -> Shop:
     """A shop whose responses are not kept in golden.json."""
     def post(key: str, path: str, body: dict, status: int = 201, who: str = "backend", listener: str = "public") -> dict:
         return cluster.stage.expect(status, "POST", path, body, who=who, key=key, listener=listener).json
-    return Shop(cluster, part, post, 8)
+    return Shop(cluster, part, post)
 
 
 def write_refunded_cart(shop: Shop, sale: str) -> None:
@@ -200,8 +200,8 @@ def views(cluster: Cluster, part: int) -> dict[str, dict]:
     return read_views(cluster, part, paths + [f"/v1/sales/{sale}{part}" for sale in sales], sales)
 
 
-def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
-    shop = Shop(cluster, part, post, data_format)
+def write(cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
+    shop = Shop(cluster, part, post)
     for sku in SKUS:
         stock(shop, sku, 100)
     if format_7.has_past(cluster):

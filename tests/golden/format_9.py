@@ -329,8 +329,8 @@ def views(cluster: Cluster, part: int) -> dict[str, dict]:
     return read_views(cluster, part, paths, SALES)
 
 
-def write(cluster: Cluster, part: int, post: Callable[..., dict], data_format: int) -> None:
-    shop = Shop(cluster, part, post, data_format)
+def write(cluster: Cluster, part: int, post: Callable[..., dict]) -> None:
+    shop = Shop(cluster, part, post)
     if format_7.has_past(cluster):
         write_import_of_pruned_orders(shop)
         write_lost_orders(shop)

@@ -12,12 +12,12 @@ foreach name : golden_directories
       'import lzma, sys; open(sys.argv[2], "wb").write(lzma.open(sys.argv[1]).read())', '@INPUT@', '@OUTPUT@'])
   test('golden-decisions-' + name, decisions, args: unpacked, suite: 'unit')
 endforeach
+golden_paths += meson.current_source_dir() / 'format9-28541482' # Its decisions are those of 4da9308e.
 # What record-decisions records; by itself it asks for the invariants only.
 lives = executable('lives', 'lives.c', 'life.c', 'sales.c', 'stories_format_2.c', 'stories_format_3.c',
   'stories_format_4.c', 'stories_format_5.c',
   dependencies: [engine_dep, engine_test_dep])
 data_formats = ['1', '2', '3', '4', '5', '6', '7', '8', '9']
-released_format = '9' # that of new clusters
 foreach format : data_formats
   test('golden-lives-' + format, lives, args: format, suite: 'unit')
 endforeach
@@ -30,20 +30,24 @@ test('golden-before-8', scenario, args: files('before_format_8.scenario'), suite
 test('golden-after-raise', scenario, args: files('after_raise.scenario'), suite: 'table')
 test('golden-frames', executable('golden_frames', 'frames.c', dependencies: [raft_dep, proto, libraft]),
   args: golden_paths, suite: 'unit')
-previous_release = meson.current_source_dir() / 'format8-23f6113c'
-foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', previous_release]}
+raised_sample = meson.current_source_dir() / 'format8-23f6113c'
+foreach name, part : {'golden-data': ['upgrade', golden_paths], 'golden-data-sample': ['main', raised_sample]}
   test(name, find_program('python3'), args: [files('check.py'), meson.project_build_root(), part[1]],
     suite: part[0], priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 endforeach
 test('golden-database', find_program('python3'), args: [files('database.py'), meson.project_build_root(), golden_paths],
   suite: 'upgrade', timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
-# One script of requests and commands, and what the release answered that format1-4bd068a is of.
-foreach data_format : data_formats
-  test('golden-programs-format' + data_format, find_program('python3'),
-    args: [files('programs.py'), meson.project_build_root(), files('format1-4bd068a/programs.json'), data_format],
-    suite: data_format == released_format ? 'main' : 'upgrade', priority: 1, timeout: 180,
-    depends: [first_format, holdfast_gateway, holdfastctl])
+# Backups, holds and lists of losses. The suite upgrade has the first release and those with the most kinds of recording.
+foreach name, suite : {'format1-4bd068a': 'upgrade', 'format1-6223a82': 'release', 'format4-feda2b08': 'release',
+    'format5-3e526ac3': 'release', 'format6-230a38fc': 'release', 'format7-ebd44226': 'upgrade',
+    'format8-23f6113c': 'upgrade', 'format9-28541482': 'upgrade'}
+  test('golden-recovery-' + name, find_program('python3'), args: [files('recovery/check.py'), meson.project_build_root(), name],
+    suite: suite, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock])
 endforeach
+# One script of HTTP requests, and the responses of release 0.7.0.
+test('golden-programs', find_program('python3'),
+  args: [files('programs.py'), meson.project_build_root(), files('format9-28541482/programs.json')],
+  suite: 'main', priority: 1, timeout: 180, depends: [holdfastd, holdfast_gateway, holdfastctl])
 # What holdfastctl of each release in cli_script.py printed for programs.
 test('golden-cli', find_program('python3'), args: [files('cli.py'), meson.project_build_root()],
   suite: 'upgrade', priority: 2, timeout: 300, depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])

@@ -1,65 +1,31 @@
 #!/usr/bin/env python3
-"""What programs of an earlier release get: its requests and commands (programs_script.py), played against today's programs.
+"""Checks that the gateway responds to the requests of programs_script.py as that of release 0.7.0 did.
 
-    programs.py BUILD FILE [FORMAT …]          compares with the answers in FILE, in these data formats (default: all)
+    programs.py BUILD FILE                     compares with the responses in FILE
     programs.py --record BUILD FILE COMMIT     writes FILE, with the programs of the release in BUILD
 
-An answer may say more than it did: members of objects and headers are only added, and columns of `-o plain` come last.
-DIFFERENCES names what is otherwise on purpose. Texts for people (`title`, `detail`) are not compared. A message that a
-command passes on from a library must be there, in any words.
-
-What differs between the two recordings of one release, such as times and log indexes, only keeps its type. So do all
-numbers that commands tell of nodes and databases; and these may list more than they did.
+A response may have new headers, and its objects may have new members. Texts for people (`title`, `detail`) are not compared.
+A value that differs between two recordings of the release, such as a time or a log index, only keeps its type.
 """
 import json
 import pathlib
 import re
-import shlex
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "tools/local"), str(HERE.parent / "support")]
 
-import first_format  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from gateway_harness import Answer  # noqa: E402
 from private_pg import PrivatePostgres  # noqa: E402
-from programs_script import COMMANDS, GIFTS, LOCAL_COMMANDS, REQUESTS  # noqa: E402
+from programs_script import REQUESTS  # noqa: E402
 
-FORMATS = ("1", "2", "3", "4", "5", "6", "7", "8", "9")
 HEADERS = ("allow", "cache-control", "content-type", "etag", "holdfast-stock", "idempotency-replayed", "location",
            "preference-applied", "retry-after", "www-authenticate")
-ROLES = ("admin", "backend", "viewer", "payments")  # that there were
 FOR_PEOPLE = ("detail", "title")
-GOODS = ("sku", "sale", "eligibility", "order", "lease", "denylist")  # commands that tell of nothing else
 ANY = {"number": "any number", "text": "any text"}
-LIBRARY_MESSAGE = re.compile(r"Failed to connect to .*")  # in a recording: libcurl's, which its versions word differently
-
-# Request or command: (the formats in which it is answered otherwise, why).
-SINCE_2 = FORMATS[1:]
-RECORDED = "a signed payment event is answered with 200 once it is recorded: `outcome` says what became of it"
-GIFT = "an order that costs nothing is paid at once"
-DIFFERENCES = {
-    "version": (FORMATS, "it is a later one"),
-    "the same sale": (FORMATS, "201 is for a sale that was made just now"),
-    "one sale for its admin": (SINCE_2, "who sees more than the public may not share a cache with it"),
-    "window over": (FORMATS, "the sale is not closed: the time to get rights is over"),
-    "other amount": (FORMATS, RECORDED),
-    "other currency": (FORMATS, RECORDED),
-    "paid twice": (FORMATS, RECORDED),
-    "pay what is refunded": (FORMATS, RECORDED),
-    "payment of no order": (SINCE_2, RECORDED),
-    "free": (SINCE_2, GIFT),
-    "free again": (SINCE_2, GIFT),
-    "free 2": (SINCE_2, GIFT),
-    "free 3": (SINCE_2, GIFT),
-    "refund a free order": (SINCE_2, GIFT),
-    "read a free order": (SINCE_2, GIFT),
-    "cancel a free order": ("2", "format 2 cannot cancel what is paid"),
-    "cancel it again": ("2", "likewise"),
-}
 
 
 def fill(value: str, names: dict[str, str]) -> str:
@@ -79,8 +45,8 @@ def hide(value: str, names: dict[str, str]) -> str:
 class Player:
     """One cluster that is asked everything once."""
 
-    def __init__(self, cluster: Cluster, url: str) -> None:
-        self.cluster, self.url = cluster, url
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
         self.names: dict[str, str] = {}
         self.answers: dict[str, dict] = {}
 
@@ -106,26 +72,6 @@ class Player:
                 "status": answer.status, "headers": {h: kept(h, answer.headers[h]) for h in HEADERS if h in answer.headers},
                 "body": without_prose(content)}), self.names))
 
-    def command(self, line: str, n: int, terms: dict[str, str]) -> dict:
-        arguments = shlex.split(fill(line.format(n=n, member=n + 1, **terms), self.names))
-        done = self.cluster.ctl(*arguments, "-o", "json" if n == 1 else "plain", status=None)
-        out = json.loads(done.stdout) if n == 1 and done.stdout else [row.split("\t") for row in done.stdout.splitlines()]
-        if arguments[0] == "audit":  # what it found is told to people
-            out = [{k: row[k] for k in ("check", "subject", "ok")} if n == 1 else row[:3] for row in out]
-        if "place" in arguments and "--idempotency-key" in arguments:
-            self.names[arguments[-1]] = out["id"] if n == 1 else out[0][0]
-        if "acquire" in arguments:
-            terms["token"] = str(out["token"] if n == 1 else out[0][2])
-        return {"exit": done.returncode, "json" if n == 1 else "plain": out}
-
-    def play_commands(self, lines: list[str]) -> None:
-        terms = {"url": shlex.quote(self.url), "folder": self.cluster.path(""), "data": self.cluster.node(1).dir, "token": "0"}
-        for n in (1, 2):
-            for i, line in enumerate(lines):
-                answer = json.loads(hide(json.dumps(self.command(line, n, terms)), self.names))
-                answer[f"exit{n}"] = answer.pop("exit")
-                self.answers.setdefault(f"{line} #{i}", {}).update(answer)
-
 
 def kept(name: str, value: str) -> str:
     """Of an ETag the version: the rest is that of the whole answer, which may say more now."""
@@ -139,31 +85,14 @@ def without_prose(content: object) -> object:
     return content
 
 
-def play(build: pathlib.Path, postgres: PrivatePostgres, database: str, data_format: str, entries: int = 0) -> dict:
+def play(build: pathlib.Path, postgres: PrivatePostgres, database: str, entries: int = 0) -> dict:
     """entries: so many more are in the log than there need be."""
-    url = postgres.database(database)
-    recorded = not first_format.program(build).exists()  # an earlier release, which may have no credentials
-    # The recorded node had no checkpoint, so a slow machine must not reach the first one.
-    options = ["--postgres-url", url, "--checkpoint-interval", "1h"]
-    cluster = Cluster(build, nodes=1, node_options=options, cluster_key=recorded)
-    if not recorded:  # a release that is recorded begins in format 1 by itself
-        cluster.holdfastd = first_format.program(build)
-    cluster.stage.keys = {role: cluster.stage.keys[role] for role in ROLES}
-    cluster.stage.write_secrets()
-    cluster.ctl("migrate", "up", "--postgres-url", url)
-    with cluster as c:
-        if data_format != "1":
-            c.ctl("cluster", "format", "raise", "--to", data_format, "--yes")
+    with Cluster(build, nodes=1, node_options=["--postgres-url", postgres.migrated_database(build, database)]) as c:
         for _ in range(entries):
             c.ctl("endpoint", "hash")
         c.stage.wait_ready()
-        player = Player(c, url)
+        player = Player(c)
         player.play_requests(REQUESTS)
-        c.wait("PostgreSQL to have all events", lambda: (c.leader_status()[1] or {}).get("events_pending") == 0)
-        player.play_commands(COMMANDS)
-        player.play_requests(GIFTS)
-        c.node(1).stop()
-        player.play_commands(LOCAL_COMMANDS)
         return player.answers
 
 
@@ -178,63 +107,42 @@ def common(a: object, b: object) -> object:
     return ANY["number" if all(re.fullmatch(r"-?\d+", str(v)) for v in (a, b)) else "text"]
 
 
-def blur(value: object) -> str:
-    return re.sub(r"[0-9a-f]{8,}|[\d.]+", "#", str(value))
+def type_of(value: object) -> str:
+    return ANY["number" if isinstance(value, int) else "text"]
 
 
-def compare(old: object, new: object, where: str = "", of_goods: bool = True) -> Iterator[str]:
-    """Yields what a program of then would trip over."""
+def compare(old: object, new: object, where: str) -> Iterator[str]:
+    """Yields each difference that could break a program."""
     if old == ANY["text"] and new is not None:
         return
     if old == ANY["number"] and re.fullmatch(r"-?\d+", str(new)):
         return
-    if isinstance(old, str) and LIBRARY_MESSAGE.fullmatch(old) and isinstance(new, str) and new:
-        return
     if isinstance(old, dict) and isinstance(new, dict):
         for key, value in old.items():
             if key in new:
-                yield from compare(value, new[key], f"{where}/{key}", of_goods)
+                yield from compare(value, new[key], f"{where}/{key}")
             else:
                 yield f"{where}/{key} is gone, was {value!r}"
-    elif isinstance(old, list) and isinstance(new, list) and not of_goods and where in ("/json", "/plain"):
-        for row in old:
-            if not any(not list(compare(row, other, of_goods=False)) for other in new):
-                yield f"{where} has no {row!r}, but {new!r}"
-    elif isinstance(old, list) and isinstance(new, list) and len(old) <= len(new) and \
-            (len(old) == len(new) or "/plain/" in where or not of_goods):
+    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
         for i, value in enumerate(old):
-            yield from compare(value, new[i], f"{where}/{i}", of_goods)
-    elif old != new and (of_goods or blur(old) != blur(new)):
+            yield from compare(value, new[i], f"{where}/{i}")
+    elif old != new:
         yield f"{where} is {new!r}, was {old!r}"
 
 
-def faults_of(name: str, old: dict, new: dict) -> list[str]:
-    """A command that fails may say more on standard output: a problem as JSON."""
-    if old.get("exit1"):
-        old = {k: v for k, v in old.items() if v != []}
-    return list(compare(old, new, of_goods="status" in old or name.split()[0] in GOODS))
-
-
-def check(build: pathlib.Path, golden: dict, formats: Sequence[str]) -> int:
-    wrong = []
+def check(build: pathlib.Path, golden: dict) -> int:
     with PrivatePostgres() as postgres:
-        for data_format in formats:
-            answers = play(build, postgres, "format" + data_format, data_format)
-            for name, old in golden["answers"].items():
-                faults = faults_of(name, old, answers[name])
-                where, why = DIFFERENCES.get(name, ("", ""))
-                meant = data_format in where
-                if faults and not meant:
-                    wrong += [f"format {data_format}, {name}{fault}" for fault in faults]
-                elif meant and not faults:
-                    wrong.append(f"format {data_format}, {name} is as it was, not as DIFFERENCES says: {why}")
+        answers = play(build, postgres, "shop")
+    wrong = [fault for name, old in golden["answers"].items() for fault in compare(old, answers[name], name)]
     print("\n".join(wrong) or f"{len(golden['answers'])} answers are as they were")
     return 1 if wrong else 0
 
 
 def record(build: pathlib.Path, path: pathlib.Path, commit: str) -> None:
     with PrivatePostgres() as postgres:
-        first, second = play(build, postgres, "first", "1"), play(build, postgres, "second", "1", 40)
+        first, second = play(build, postgres, "first"), play(build, postgres, "second", 40)
+    first["version"]["body"] = second["version"]["body"] = {  # Every release changes these values.
+        name: type_of(value) for name, value in first["version"]["body"].items()}
     lines = [f"{json.dumps(name)}: {json.dumps(answer)}" for name, answer in common(first, second).items()]
     path.write_text(f'{{"made_from": "{commit}", "answers": {{\n' + ",\n".join(lines) + "\n}}\n")
 
@@ -244,7 +152,7 @@ def main() -> int:
     if arguments[0] == "--record":
         record(pathlib.Path(arguments[1]), pathlib.Path(arguments[2]), arguments[3])
         return 0
-    return check(pathlib.Path(arguments[0]), json.loads(pathlib.Path(arguments[1]).read_text()), arguments[2:] or FORMATS)
+    return check(pathlib.Path(arguments[0]), json.loads(pathlib.Path(arguments[1]).read_text()))
 
 
 if __name__ == "__main__":

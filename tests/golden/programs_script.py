@@ -1,8 +1,6 @@
-"""What a program written for 4bd068a can ask: every route of its docs/http-api.md, every command of its docs/cli.md that
-needs no second cluster, and the refusals that programs handle. programs.py plays it.
+"""The HTTP requests that programs.py plays: the main routes, and the refusals that programs handle.
 
-`$name` is the id of the order that an earlier request of that name has placed. In commands {n} is 1 the first time
-(-o json) and 2 the second time (-o plain), so that both have something of their own to change."""
+`$name` is the id of the order that an earlier request of that name has placed."""
 
 SALE = {"title": "T", "currency": "EUR", "opens_at": "2020-01-01T00:00:00Z", "closes_at": "2120-01-01T00:00:00Z",
         "offers": [{"sku": "A", "unit_price": 250, "units_per_order_max": 5}, {"sku": "B", "unit_price": 0}]}
@@ -154,10 +152,6 @@ REQUESTS = [
     ("no route", None, "GET /v1/none", None, {}),
     ("wrong method", None, "DELETE /v1/sales", None, {}),
     ("administration in public", "admin", "PUT /v1/skus/A", {}, {"headers": NEW}),
-]
-
-# Orders that cost nothing: newer formats have them paid at once, which others would see in lists and figures.
-GIFTS = [
     ("free", "user:gil", "POST /v1/orders", order("s", "B"), {"key": "free"}),
     ("free again", "user:gil", "POST /v1/orders", order("s", "B"), {"key": "free"}),
     ("payment of a free order", None, "POST /v1/payments/events", payment("free", 0), {"event": "e-free"}),
@@ -167,77 +161,4 @@ GIFTS = [
     ("free 3", "user:gil", "POST /v1/orders", order("s", "B"), {"key": "free3"}),
     ("refund a free order", "admin", "POST /v1/orders/$free 3/refund", {"restock": True}, {"admin": 1}),
     ("read a free order", "user:gil", "GET /v1/orders/$free 3", None, {}),
-]
-
-# Each is run with -o json, then with -o plain. Its exit status is compared, too. $order1: the order placed under that key.
-COMMANDS = [
-    "version",
-    "status",
-    "member list",
-    "endpoint status",
-    "endpoint health",
-    "endpoint hash",
-    "sku put C{n} --title T",
-    "sku adjust C{n} +10 --reason r",
-    "sku adjust C{n} -- -99",
-    "sku get C{n}",
-    "sku get none",
-    "sku list",
-    "sale put t{n} --currency EUR --offer C{n}=100,max=3 --opens 2020-01-01T00:00:00Z --closes 2120-01-01T00:00:00Z",
-    "sale get t{n}",
-    "sale list",
-    "sale pause t{n}",
-    "sale resume t{n}",
-    "eligibility grant t{n} ann",
-    "eligibility grant t{n} ann",
-    "eligibility get t{n} ann",
-    "eligibility list --sale t{n}",
-    "eligibility revoke t{n} ann",
-    "order place t{n} --user ann --line C{n}=2 --idempotency-key order{n}",
-    "order place t{n} --user ann --line C{n}=1",
-    "order get $order{n}",
-    "order list --sale t{n}",
-    "order pay $order{n} --idempotency-key pay{n}",
-    "order refund $order{n} --restock --reason r",
-    "order place t{n} --user bob --line C{n} --idempotency-key other{n}",
-    "order cancel $other{n}",
-    "order cancel $other{n}",
-    "lease acquire l{n} --owner me --ttl 1h",
-    "lease renew l{n} --owner me --token {token} --ttl 1h",
-    "lease list",
-    "lease release l{n} --owner me --token {token}",
-    "denylist add eve{n} --reason r --yes",
-    "denylist list",
-    "denylist remove eve{n} --yes",
-    "sale close t{n} --yes",
-    "node drain 1 --yes",
-    "node undrain 1",
-    "member add {member} 127.0.0.1:1 127.0.0.1:2",
-    "member demote {member} --to spare --yes",
-    "member remove {member} --yes",
-    "snapshot save {folder}/{n}.snapshot",
-    "snapshot inspect {folder}/{n}.snapshot",
-    "snapshot verify {folder}/{n}.snapshot",
-    "migrate status --postgres-url {url}",
-    "migrate up --postgres-url {url}",
-    "persist status",
-    "webhook add hook{n} http://127.0.0.1:1/ --postgres-url {url}",
-    "webhook list --postgres-url {url}",
-    "webhook test hook{n} --postgres-url {url}",
-    "webhook rotate-secret hook{n} --postgres-url {url}",
-    "webhook disable hook{n} --reason r --postgres-url {url}",
-    "webhook enable hook{n} --postgres-url {url}",
-    "outbox list --postgres-url {url}",
-    "outbox replay hook{n} --from 1 --dry-run --postgres-url {url}",
-    "outbox replay hook{n} --from 1 --yes --postgres-url {url}",
-    "outbox retry hook{n} --all --postgres-url {url}",
-    "outbox skip hook{n} --all --yes --postgres-url {url}",
-    "webhook remove hook{n} --yes --postgres-url {url}",
-    "audit --postgres-url {url}",
-]
-
-# Of a node that does not run.
-LOCAL_COMMANDS = [
-    "node verify {data}",
-    "log inspect {data}",
 ]

@@ -76,10 +76,9 @@ FUZZ = Build("build-fuzz", CLANG, ("-Dfuzz=true",), targets=("fuzz",))
 ARM64 = Build("build-arm64", CLANG, ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
               targets=("all",), linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
-GOLDEN = ("golden-cli", "golden-data", "golden-database", *(f"golden-programs-format{n}" for n in range(1, 10)))
+GOLDEN = ("golden-cli", "golden-data", "golden-database", "golden-programs")
 
-EARLIER_RELEASES = ("4bd068a", "6223a82", "feda2b08", "3e526ac3", "230a38fc", "ebd44226", "23f6113c")
-FIRST_AND_LAST_RELEASE = (EARLIER_RELEASES[0], EARLIER_RELEASES[-1])
+PREVIOUS_RELEASE = ("tests/support/earlier_build.py", GCC.folder)
 PACKAGES = ("integrations/client", "integrations/checkout")
 WORKSPACE = (("integrations/install",), ("npm", "--prefix", "integrations", "run", "build"))
 TIMED_DRILL = ("timeout", "--foreground", "--verbose", "30m", "node", "integrations/checkout/dist/test/drill.slow.test.js")
@@ -103,8 +102,7 @@ STAGES = {
                    "gateway_http2", "gateway_tls", "gateway_http2_shared", "cluster-smoke", "gateway_http-https-workers",
                    "gateway_certificates", "relay-nats", "gateway_http"),
             options=("--setup", "asan"), jobs=CLUSTERS))),
-    "upgrade": Stage(GCC, (clusters("upgrade"),),
-                     prepare=(("tests/support/earlier_build.py", GCC.folder, *FIRST_AND_LAST_RELEASE),)),
+    "upgrade": Stage(GCC, (clusters("upgrade"),), prepare=(PREVIOUS_RELEASE,)),
     "lint": Stage(GCC, (Run(("lint",), untimed=True),), whole_product=False, node=Node(),
                   prepare=(("tests/tidy/javascript/install", GCC.folder + "/javascript-tools"),)),
     "faults": Stage(GCC, (Run(("sim-long", "fuzz-smoke"), perturb=True, untimed=True), clusters("faults")),
@@ -112,14 +110,13 @@ STAGES = {
     "integrations": Stage(GCC, (), prepare=WORKSPACE,
                           node=Node((("npm", "--prefix", "integrations", "run", "lint"),), PACKAGES)),
     "release": Stage(GCC, (Run(("release-untimed",), perturb=True, untimed=True), clusters("release")),
-                     prepare=(("tests/support/earlier_build.py", GCC.folder, *EARLIER_RELEASES), *WORKSPACE),
+                     prepare=(PREVIOUS_RELEASE, *WORKSPACE),
                      node=Node(packages=PACKAGES, ending=".release.test.ts")),
     "drop": Stage(GCC, (Run(("drop",)),), prepare=WORKSPACE, node=Node(packages=PACKAGES, ending=".slow.test.ts", jobs=1),
                   alone=True),
     "vendure": Stage(GCC, (), prepare=(*WORKSPACE, ("integrations/install", "vendure")),
                      node=Node((("npm", "--prefix", "integrations/vendure", "test"),))),
-    "browser": Stage(GCC, (Run(("browser",)),),
-                     prepare=(("tests/support/earlier_build.py", GCC.folder, "230a38fc", "ebd44226", "23f6113c"),)),
+    "browser": Stage(GCC, (Run(("browser",)),), prepare=(PREVIOUS_RELEASE,)),
     "https": Stage(GCC, (Run(("https",)),), node=Node()),
     "chaos": Stage(GCC, (clusters("chaos"),), further_builds=(FAILPOINTS,)),
     "package": Stage(GCC, (Run(("package",)),)),

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Builds the programs of earlier commits, once, inside today's build directory.
+"""Builds the programs of the previous release, once, inside today's build directory.
 
-Usage: earlier_build.py BUILD COMMIT...
+Usage: earlier_build.py BUILD
 
-A commit that is not in this clone is left out; the tests that need it then report that they are skipped.
+If its commit is not in this clone, nothing is built, and the tests that need it report that they are skipped.
 A commit never changes, so its finished build is also kept in ~/.cache/holdfast/earlier for other checkouts.
 """
 import fcntl
@@ -15,10 +15,11 @@ import subprocess
 import sys
 import tempfile
 
+PREVIOUS_RELEASE = "28541482"  # 0.7.0
 SKIPPED = 77
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "holdfast/earlier")
-PROGRAMS = ["server/holdfastd", "gateway/holdfast-gateway", "tools/ctl/holdfastctl"]
+PROGRAMS = ["server/holdfastd", "gateway/holdfast-gateway", "tools/ctl/holdfastctl", "relay/holdfast-relay"]
 # The tests put little load on these programs, so optimization would cost more time than it saves. A warning cannot be fixed.
 OPTIONS = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]
 
@@ -78,16 +79,9 @@ def provide(commit: str, folder: pathlib.Path) -> None:
     (folder / "done").touch()
 
 
-def compiler_options() -> list[str]:
-    """Releases before 0.7.0 were written for compilers that clear all of a union. Since version 15, GCC must be told to."""
-    option = "-fzero-init-padding-bits=all"
-    probe = subprocess.run(["cc", option, "-fsyntax-only", "-xc", os.devnull], capture_output=True, check=False)
-    return [f"-Dc_args={option} {os.environ.get('CFLAGS', '')}"] if probe.returncode == 0 else []
-
-
 def make_build(folder: pathlib.Path) -> None:
     compiler = "ccache cc" if shutil.which("ccache") else "cc"
-    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS, *compiler_options()], check=True,
+    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS], check=True,
                    stdout=subprocess.DEVNULL, env={"CC": compiler, "CCACHE_NOHASHDIR": "1", **os.environ})
     subprocess.run(["ninja", "-C", folder / "build", *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
     for link in filter(pathlib.Path.is_symlink, list(folder.glob("build/tools/*"))):  # They must follow a copy.
@@ -97,7 +91,7 @@ def make_build(folder: pathlib.Path) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 3:
+    if len(sys.argv) != 2:
         sys.exit(__doc__)
-    for wanted in filter(is_known, sys.argv[2:]):
-        build_of(wanted, pathlib.Path(sys.argv[1]).resolve())
+    if is_known(PREVIOUS_RELEASE):
+        build_of(PREVIOUS_RELEASE, pathlib.Path(sys.argv[1]).resolve())

@@ -21,12 +21,11 @@ import harness
 from cluster import Cluster
 from clusters.persisting import DatabaseCopy
 from private_pg import PrivatePostgres
-from shop_figures import read_figures
+from shop_figures import MANY, read_figures
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = harness.build()
 PAYMENT_TIMEOUT_MS = 10 * 60 * 1000
-MANY = 4200  # In two shards, these SKUs need a second page of the ledger, and several batches.
 # The first data format of a release that had each of these.
 BACKUP_SERVICE, ROLLBACK_HOLD, WITHHELD_FIGURE = 5, 8, 9
 

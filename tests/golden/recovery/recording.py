@@ -2,6 +2,7 @@
 import contextlib
 import datetime
 import json
+import os
 import pathlib
 import shutil
 import tarfile
@@ -10,8 +11,10 @@ import time
 import uuid
 
 import harness  # noqa: F401
+import programs
 from cluster import Cluster
 from faultclock import FaultClock
+from holdfastctl import Holdfastctl
 
 HERE = pathlib.Path(__file__).resolve().parent
 LATER_S = 2 * 3600  # Every payment deadline has passed by then, but no order has left memory.
@@ -50,13 +53,16 @@ class Recording:
 
 
 class RecordedCluster(Cluster):
-    """A cluster of one node on the data directory of a stage. Without a stage, it is a new cluster that awaits a restore."""
+    """A cluster whose only node has the data directory of a stage. Without a stage, it is a new cluster that awaits a restore."""
 
-    def __init__(self, build, recording, url, stage=None):
-        super().__init__(build, nodes=1, node_options=["--postgres-url", url, "--shards", "2"])
+    def __init__(self, build, recording, url, stage=None, nodes=1, clock_build=None):
+        """clock_build: the build that has libfaultclock, if `build` lacks it."""
+        super().__init__(build, nodes=nodes, node_options=["--postgres-url", url, "--shards", "2"])
         self.variables["HOLDFAST_POSTGRES_URL"] = self.url = url
-        self.clock = recording.clock(build, self.path(""))
-        self.node(1).environment.update(self.clock.environment)
+        self.clock = recording.clock(clock_build or build, self.path(""))
+        self.variables.update(self.clock.environment)
+        for node in self.nodes:
+            node.environment.update(self.clock.environment)
         if stage:
             self.id = recording.stages[stage]["cluster_id"]
             shutil.copytree(recording.files / stage, self.node(1).dir)
@@ -67,3 +73,28 @@ class RecordedCluster(Cluster):
             self.start_all()
             stack.pop_all()
         return self
+
+    def shell_environment(self):
+        return {**self.ctl_environment(), "PATH": f"{self.holdfastctl.parent}:{os.environ['PATH']}"}
+
+    def recover(self, recording):
+        """Runs `holdfastctl recover` on the continuous backup, in an installation of the old cluster. It starts nothing."""
+        node, folder = self.node(1), pathlib.Path(self.path("installation"))
+        folder.mkdir()
+        programs.write_private(folder / "node.ini", f"""[holdfastd]
+id = 1
+data-dir = {node.dir}
+cluster-id = {recording.stages["backup"]["cluster_id"]}
+root-key-file = {self.link_keys.node_file}
+member = {node.member()}
+listen-http = off
+postgres-url = "{self.url}"
+""")
+        programs.write_private(folder / "ctl.ini", f"""[holdfastctl]
+endpoints = {node.address}
+cluster-key-file = {self.link_keys.admin()}
+postgres-url = "{self.url}"
+""")
+        Holdfastctl(self.holdfastctl, **self.clock.environment).ctl(
+            "recover", recording.files / "backup", "--dir", folder, "--yes", cwd=folder)
+        self.id = json.loads((folder / "recover.json").read_text())["cluster_id"]

@@ -3,7 +3,7 @@
 
     admin_week.py BUILD
 
-Three hosts (hosts.py) run the release 6223a82, with one cluster key for all. One function a day does what a page of
+Three hosts (hosts.py) run the previous release, with one cluster key for all. One function a day does what a page of
 docs/operations says, by its commands. Callers place orders all the time: none may fail, and none may be lost. At the end the
 audit log has to know who did what. Exit status 77: this machine cannot do it.
 """
@@ -30,10 +30,9 @@ from gateway_harness import Stage, Wire, base64url
 from overheard import overheard
 from private_pg import PrivatePostgres
 from processes import complaints
-from earlier_build import SOURCE, build_of
+from earlier_build import PREVIOUS_RELEASE, SOURCE, build_of
 from skips import require_postgres
 
-OLD = "6223a82"
 OUTSIDE = "10.0.0.9"  # callers and PostgreSQL
 SALE, SKU, PRICE = "launch", "phone-x", 250
 RAFT, NODE = 7001, 7101
@@ -198,7 +197,7 @@ class Week:
 
 
 def monday(week):
-    """deploy.md of the old release."""
+    """A manual setup with the cluster key."""
     members = ", ".join(f"{n}=10.0.0.{n}:{RAFT}/10.0.0.{n}:{NODE}" for n in (1, 2, 3))
     for number, host in enumerate(week.nodes, 1):
         host.write("/etc/holdfast/node.ini", NODE_INI.format(id=number, cluster_id=week.stage.cluster_id, members=members))
@@ -233,10 +232,9 @@ def tuesday(week):
     for host in week.stage.gateways:
         with week.out_of_service(host):
             week.run(host, "systemctl restart holdfast-gateway")
-    newest = max(re.findall(r"CAN BE RAISED TO +(\d+)", week.run(week.one, "holdfastctl cluster format")))
-    week.run(week.one, f"""
+    week.run(week.one, """
         holdfastctl migrate up
-        holdfastctl cluster format raise --to {newest} --confirm {newest}""")
+        holdfastctl cluster format raise --to 10 --confirm 10""")
 
 
 def can_be_read(week, port):
@@ -500,7 +498,7 @@ def main():
     hosts.skip_unless_bootable()
     require_postgres()
     build = harness.build()
-    old = build_of(OLD, build)
+    old = build_of(PREVIOUS_RELEASE, build)
     folder = hosts.enter()
     subprocess.run(["ip", "address", "add", f"{OUTSIDE}/24", "dev", "hosts"], check=True)
     with database() as server:

@@ -1,25 +1,29 @@
 #!/usr/bin/env python3
-"""A demo directory of an earlier release, which has a cluster key, starts with today's programs and keeps its data.
+"""A demo directory of the previous release that has a cluster key starts with today's programs and keeps its data.
 
-    upgrade_demo.py OLD BUILD        OLD: a commit or a build directory, as for upgrade_rolling.py
+    upgrade_demo.py BUILD
 """
 import pathlib
-import sys
 import tempfile
 
-import harness  # noqa: F401
+import harness
 import programs
 from clusters.demo import Demo
-from earlier_build import build_of
+from earlier_build import PREVIOUS_RELEASE, build_of
+from link_keys import LinkKeys
 
 
 def main():
-    build = pathlib.Path(sys.argv[2]).resolve()
+    build = harness.build()
     with tempfile.TemporaryDirectory(prefix="holdfast-demo-") as base:
         old, new = (Demo(programs.path(each, "holdfastctl"), f"{base}/demo", "--no-postgres")
-                    for each in (build_of(sys.argv[1], build), build))
+                    for each in (build_of(PREVIOUS_RELEASE, build), build))
         up = ("demo", "up", "--dir", new.dir, "--no-postgres", "--wait", "120s")  # In a shell with the old variables.
         old.up()
+        old.demo("down")
+        LinkKeys(f"{old.dir}/secrets/cluster-key", cluster_key=True).create()
+        old.up()
+        assert pathlib.Path(old.info["secrets"]["cluster_key_file"]).name == "cluster-key", old.info
         try:
             old.ctl_json("sku", "put", "A")
             old.ctl_json("sku", "adjust", "A", "7")
