@@ -148,6 +148,7 @@ def test_upgrade_and_roll_back():
             use_features(c, leading=NEW)
             expect_no_raise(c)
             replace_nodes(c, load, [last], NEW)
+            c.ctl(*RAISE, status=REFUSED, says="backup service")
             old_backup_service.stop()
             before = read_views(c, old_part)
             raise_format(c, load)
