@@ -12,6 +12,9 @@ endforeach
 test('upgrade-demo', find_program('python3'), args: [files('upgrade_demo.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 2, suite: 'release', timeout: 900)
 
+test('count-retries', find_program('python3'), args: [files('count_retries.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'release', timeout: 300)
+
 # From the previous release on, on three hosts: an upgrade, credentials, changed secrets, lost and moved hosts, a backup, the audit log.
 test('admin-week', find_program('python3'), args: [files('admin_week.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl], priority: 3, suite: 'release', timeout: 900)
