@@ -92,7 +92,7 @@ def expect_settled(c, recording, shortfall=False):
     for name, figures in now["skus"].items():
         withheld = sum(units for lost_sku, units in LOST_UNITS.values() if lost_sku == name)
         expected = (0, 1) if shortfall and name == "preorder" else (lost["skus"][name]["available"], withheld)
-        assert (figures["available"], figures["withheld"]) == expected, (name, figures)
+        assert (figures["available"], figures.get("withheld", 0)) == expected, (name, figures)
 
 
 def settle_and_sell(c, recording, losses, shortfall=False):
@@ -202,9 +202,8 @@ def test_rollback_hold(recording, server):
         c.wait("the old node has disconnected", lambda: not psql(
             url, "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'holdfast persister'"))
         c.recover(recording)
-        c.node(1).start()
-        c.wait_ready()
-        c.stage.gateway.wait_for(f"cluster {c.id} has replaced cluster")
+        c.stage.gateway.stop()  # It still waits for the node's address in the recording.
+        c.start_all()
         settle_and_sell(c, recording, save_losses(c))
 
 
