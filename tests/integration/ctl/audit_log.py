@@ -43,6 +43,7 @@ class AuditLog(unittest.TestCase):
     def test_everything(self):
         self.start_with_database(3)
         ctl = self.cluster.ctl
+        self.cluster.wait("the database belongs to the cluster", lambda: self.cluster.ctl_succeeds("audit-log"))
         begun = len(self.entries())
         ctl("sku", "put", "A", "--title", "a mug\twith\x1b[31m red")
         ctl("sku", "adjust", "A", 5, "--reason", "delivery")
