@@ -296,6 +296,11 @@ static void refuse_request(struct session *s, const Holdfast__Request *request)
 
 static void refuse_outdated(struct session *s, uint64_t id)
 {
+    static struct log_repeat repeat;
+    log_repeated(&repeat, LOG_LEVEL_ERROR,
+                 "the program at %s is from release 0.6.0 or earlier, and is refused: upgrade it "
+                 "(docs/operations/upgrade.md)",
+                 link_remote(s->link));
     Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
     response.status = HOLDFAST__STATUS__STATUS_FORBIDDEN;
     response.forbidden = HOLDFAST__FORBIDDEN__FORBIDDEN_NOT_PERMITTED;
@@ -304,18 +309,12 @@ static void refuse_outdated(struct session *s, uint64_t id)
     group_respond(s->node->group, &s->requester, id, &response);
 }
 
-/* Every program begins a link with a status request, which shows its release. */
+/* A client begins each link with a status request, which shows its release. A bare probe of the status looks like that of an
+ * outdated program, so the status itself is never refused. */
 static void identify_program(struct session *s, const Holdfast__NodeStatus *request)
 {
     s->format_newest = format_max(request->format_newest, FORMAT_SERVED);
     s->is_outdated = !request->knows_reports;
-    if (s->is_outdated) {
-        static struct log_repeat repeat;
-        log_repeated(&repeat, LOG_LEVEL_ERROR,
-                     "the program at %s is from release 0.6.0 or earlier, and is refused: upgrade "
-                     "it (docs/operations/upgrade.md)",
-                     link_remote(s->link));
-    }
 }
 
 void session_note_service(struct session *s, const char *kind)
@@ -370,13 +369,13 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         return;
     }
     Holdfast__Request *request = holdfast__request__unpack(&all->arena.allocator, size, data);
-    if (request != NULL && request->body_case == HOLDFAST__REQUEST__BODY_NODE_STATUS &&
-        s->format_newest == 0) {
+    bool asks_status = request != NULL && request->body_case == HOLDFAST__REQUEST__BODY_NODE_STATUS;
+    if (asks_status && s->format_newest == 0) {
         identify_program(s, request->node_status);
     }
     if (request == NULL) {
         link_close(l);
-    } else if (s->is_outdated) {
+    } else if (s->is_outdated && !asks_status) {
         refuse_outdated(s, request->id);
     } else if (request->body_case == HOLDFAST__REQUEST__BODY__NOT_SET && s->rights != 0 &&
                s->rights != RIGHTS_ALL) {
