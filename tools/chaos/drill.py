@@ -62,7 +62,7 @@ class Drill(Conductor):
         self.service = self.stand.helper("backup")
         self.seen: dict[str, Any] = {"survives": self.plan.survives}  # becomes final.json
         load = Rush(self.stand.stage, self.plan.seed, self.history)
-        self.seen["parts"] = load.parts
+        self.seen["parts"] = drill_rush.ALL_PARTS
         return load
 
     def hurt(self) -> None:
