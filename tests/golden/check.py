@@ -12,8 +12,10 @@ import tarfile
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "tools/local"), str(HERE.parent / "faults")]
+sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "tools/local"), str(HERE.parent / "faults"),
+                str(HERE.parent / "support")]
 
+import own_network  # noqa: E402
 from cluster import Cluster  # noqa: E402
 from faultclock import FaultClock  # noqa: E402
 from node_link import Link, fields, message  # noqa: E402
@@ -170,6 +172,7 @@ def check(build, directory):
 
 
 def main():
+    own_network.enter()  # The recorded data names ports that another program may have here.
     build = pathlib.Path(sys.argv[1])
     for directory in [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("format*-*")):
         check(build, directory)

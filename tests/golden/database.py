@@ -13,8 +13,8 @@ import time
 from check import HERE, Old, check_new_work
 from old_orders import check_old_orders
 
-sys.path.append(str(HERE.parent / "support"))
-from private_pg import PrivatePostgres  # noqa: E402
+import own_network  # check.py has put these two on the path.
+from private_pg import PrivatePostgres
 
 SCHEMA_SERVED = 37  # Nodes neither read nor write an older schema.
 TABLES = """SELECT c.relname, string_agg(quote_ident(a.attname), ', ' ORDER BY a.attnum)
@@ -51,8 +51,7 @@ class Database:
 
 def sell_before_the_migration(c: Old) -> None:
     """The events wait in memory. The node stops afterwards, so that only the migration can change rows."""
-    c.wait("the advice to migrate", lambda: any("holdfastctl migrate up" in warning
-                                                for warning in c.ctl_json("status", status=None)["warnings"]))
+    c.wait("the advice to migrate", lambda: "holdfastctl migrate up" in c.ctl("status", status=None).stderr)
     check_new_work(c)
     assert c.node(1).status()["events_pending"] > 0
     c.node(1).stop()
@@ -94,6 +93,7 @@ def check(build: pathlib.Path, server: PrivatePostgres, directory: pathlib.Path)
 
 
 def main() -> None:
+    own_network.enter()  # The recorded data names ports that another program may have here.
     build = pathlib.Path(sys.argv[1])
     directories = [pathlib.Path(p) for p in sys.argv[2:]] or sorted(HERE.glob("format*-*"))
     with PrivatePostgres() as server:

@@ -28,6 +28,7 @@ def check_unpaid_orders(c):
     as_admin(c, 200, "PATCH", f"/v1/orders/{patched['order_id']}", {"extras": [DELIVERY]})
     assert report(c, patched, patched["amount"], payment_id="too-little") == "rejected"
     assert report(c, patched, patched["amount"] + DELIVERY["amount"]) == "paid"
+    c.ctl("sale", "put", "sale1", "--pending-payment-timeout", "120h")
     assert report(c, debited, debited["amount"], type="payment.pending", payment_id="debit") == "pending"
     handed = as_admin(c, 201, "POST", f"/v1/orders/{guest['order_id']}/exchange", {"user_id": "account"})
     assert get(c, f"/v1/orders/{handed['order_id']}")["user_id"] == "account"

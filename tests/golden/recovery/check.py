@@ -14,10 +14,13 @@ import subprocess
 import sys
 
 import harness
+import own_network
+from clusters.persisting import persister
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres, program, psql
 from recording import HERE, RecordedCluster, Recording
 from shop_figures import MANY, read_figures
+from time_jump import DAY_MS
 
 BUILD = harness.build()
 SERVED = 9  # the format to which a leader raises older data
@@ -85,14 +88,14 @@ def expect_sales(c, mugs):
 def expect_settled(c, recording, shortfall=False):
     """During the hold, the cluster has what the old one had in the end, except that lost orders are withheld units.
 
-    shortfall: the old programs could withhold only the pre-ordered unit that was in stock."""
+    shortfall: the old programs could take only the one pre-ordered unit off sale that was in stock."""
     now, lost = read_figures(c, recording.orders), recording.stages["lost"]
     assert now["orders"] == {buyer: order for buyer, order in lost["orders"].items() if buyer not in LOST_UNITS}, now
     assert (now["waiter"], now["denied"]) == (lost["waiter"], lost["denied"]), now
     for name, figures in now["skus"].items():
         withheld = sum(units for lost_sku, units in LOST_UNITS.values() if lost_sku == name)
-        expected = (0, 1) if shortfall and name == "preorder" else (lost["skus"][name]["available"], withheld)
-        assert (figures["available"], figures.get("withheld", 0)) == expected, (name, figures)
+        available = 0 if shortfall and name == "preorder" else lost["skus"][name]["available"]
+        assert (figures["available"], figures.get("withheld", 0)) == (available, withheld), (name, figures)
 
 
 def settle_and_sell(c, recording, losses, shortfall=False):
@@ -123,17 +126,6 @@ def test_snapshot(recording, server):
         c.ctl("persist", "adopt", snapshot, "--cluster-id", c.id, "--dry-run")
         c.ctl("persist", "adopt", snapshot, "--cluster-id", c.id, "--keep-hold", "--confirm", c.id)
         settle_and_sell(c, recording, save_losses(c))
-
-
-def test_snapshot_of_format_1(recording, server):
-    """Its database does not know of lost changes to stock, so the adoption never ends the hold."""
-    snapshot = recording.files / "snapshot"
-    c = RecordedCluster(BUILD, recording, recording.database(server, "lost"))
-    c.restore(snapshot)
-    c.ctl("migrate", "up")
-    with c:
-        c.ctl("persist", "adopt", snapshot, "--cluster-id", c.id, "--yes", says="changes to stock")
-        c.ctl("order", "place", "mugs", "--user", "early", "--line", "mug", status=REFUSED, says="has not resumed")
 
 
 def test_backup(recording, server):
@@ -215,34 +207,38 @@ def test_resumed(recording, server):
         c.ctl("migrate", "up")
         c.wait("the withheld units", lambda: sku(c, "mug")["withheld"] > 0)
         preorder = recording.stages["resumed"]["skus"]["preorder"]["available"]
+        released = 1 if recording.format == 8 else 0  # record.py has released one pre-ordered unit there.
         figures = {name: (sku(c, name)["available"], sku(c, name)["withheld"]) for name in ("mug", "cap", "preorder")}
-        assert figures == {"mug": (11, 5), "cap": (8, 0), "preorder": (preorder, 1 - preorder)}, figures
+        assert figures == {"mug": (11, 5), "cap": (8, 0), "preorder": (preorder, 4 - released)}, figures
 
         # The shelf has the withheld units and the 4 sold ones, which have not shipped.
         c.ctl("sku", "count", "mug", "--on-hand", 20, "--yes")
         assert (sku(c, "mug")["available"], sku(c, "mug")["withheld"]) == (11, 5)
         (row,) = (row for row in json.loads(recording.losses.read_text()) if row["id"] == recording.orders["lost-unpaid"])
         for _ in range(2):  # The second run changes nothing.
-            subprocess.run(["sh", "-ec", row["release_command"]], env=c.shell_environment(), stdout=subprocess.DEVNULL, check=True)
+            subprocess.run(["sh", "-ec", row["release_command"]], env=c.shell_environment(), stdout=subprocess.DEVNULL,
+                           check=True)
         assert sku(c, "mug")["withheld"] == 2
         expect_sales(c, mugs=14)
 
 
 @contextlib.contextmanager
 def locked_ledger(url):
-    with subprocess.Popen([program("psql"), "-X", "-q", "-d", url], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as lock:
+    command = [program("psql"), "-X", "-q", "-d", url]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as lock:
         print("BEGIN; LOCK holdfast.stock_changes;\n\\echo locked", file=lock.stdin, flush=True)
         assert lock.stdout.readline() == "locked\n"
         yield
 
 
 def test_interrupted_import(recording, server):
-    """The import of many withheld units is held up, so that a change of leader and a release happen in the middle of it."""
+    """The import of many withheld units is held up, so that a new term and a release happen in the middle of it."""
     def all_figures():
         return {row["id"]: (row["available"], row["withheld"]) for row in c.ctl_json("sku", "list", "--all")}
 
     c = RecordedCluster(BUILD, recording, recording.database(server, "resumed"), "resumed")
-    release = ("sku", "adjust", "preorder", "+1", "--reason", f"lost order {recording.orders['lost-preorder']}", "--idempotency-key")
+    reason = f"lost order {recording.orders['lost-preorder']}"
+    release = ("sku", "adjust", "preorder", "+1", "--reason", reason, "--idempotency-key")
     c.ctl("migrate", "up")
     with contextlib.ExitStack() as ledger:
         ledger.enter_context(locked_ledger(c.url))
@@ -262,10 +258,25 @@ def test_interrupted_import(recording, server):
             c.ctl("audit", "--wait", "60s")
 
 
+def test_accepted_loss(recording, server):
+    """PostgreSQL has lost events that no node has any more, and the leader has not imported the withheld units yet."""
+    with RecordedCluster(BUILD, recording, recording.database(server, "resumed"), "resumed") as c:
+        c.ctl("sale", "close", "mugs", "--yes")
+        orders = c.node(1).status()["orders"]
+        c.node(1).stop()
+        c.clock.set(wall=c.clock.words["wall"] + 3 * DAY_MS)
+        c.node(1).start()
+        c.wait("orders and their events leave memory", lambda: 0 < (c.node(1).status() or {}).get("orders", 0) < orders)
+        psql(c.url, "UPDATE holdfast.watermark SET sequence = 0")
+        c.ctl("migrate", "up")
+        c.wait("the leader sees the gap", lambda: "lacks events" in persister(c).get("error", ""))
+        c.ctl("persist", "accept-loss", "--dry-run", says="withheld for lost orders")
+
+
 def applies(case, recording):
     return {
         test_snapshot: True,
-        test_snapshot_of_format_1: recording.format == 1,
+        test_accepted_loss: recording.format == 7,
         test_saved_list: recording.format >= 8,
         test_rollback_hold: "rollback-hold" in recording.stages,
         test_interrupted_import: recording.format == 8,
@@ -278,6 +289,7 @@ def run(case, recording, server):
 
 
 def main():
+    own_network.enter()  # The recorded data names ports that another program may have here.
     words = sys.argv[2:]
     folders = [HERE / word for word in words if word.startswith("format")] or sorted(HERE.glob("format*-*"))
     tests = harness.tests_of(globals())

@@ -1,7 +1,7 @@
 """What a cluster reports about the shop of record.py. The recording and the tests read it in the same way."""
 STOCK = ("available", "reserved", "sold", "received", "withheld")
 SKUS = ("mug", "cap", "preorder", "seat")
-# The further SKUs that have withheld units in format 8. In two shards, they need a second page of the ledger, and several batches.
+# The further SKUs that have withheld units in format 8. They need a second page of the ledger, and several batches.
 MANY = 4200
 
 

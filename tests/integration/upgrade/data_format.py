@@ -12,6 +12,7 @@ import uuid
 from typing import Any
 
 import harness
+import own_network
 from cluster import Cluster
 from clusters.persisting import wait_persisted
 from clusters.unstarted import nodes
@@ -53,7 +54,7 @@ def migrate(c: Cluster, url: str) -> None:
 
 
 def advises_migration(c: Cluster) -> bool:
-    return any(ADVICE in warning for warning in c.ctl_json("status", status=None)["warnings"])
+    return ADVICE in c.ctl("status", status=None).stderr
 
 
 def sell(c: Cluster) -> None:
@@ -190,6 +191,17 @@ def test_a_dump_from_before_the_migration(server: PrivatePostgres) -> None:
         c.wait("the end of the advice", lambda: not advises_migration(c))
 
 
+def test_adoption_of_format_1(server: PrivatePostgres) -> None:
+    """Format 1 stored no changes to stock or sales, so the hold stays although PostgreSQL knows of no loss."""
+    data, url = harness.ROOT / "tests/golden/format1-6223a82", server.database("format_1")
+    server.load(url, lzma.decompress((data / "database.sql.xz").read_bytes()))
+    with Old(BUILD, data, restored=True, options=["--postgres-url", url]) as c:
+        migrate(c, url)
+        c.ctl("persist", "adopt", c.path("snapshot"), "--cluster-id", c.id, "--yes", "--postgres-url", url,
+              says="changes to stock")
+        assert c.stage.place("sale2", "newcomer", "too-early", sku="B2").code == "ON_HOLD"
+
+
 def outcome(name: str, running: concurrent.futures.Future) -> None:
     try:
         running.result()
@@ -201,6 +213,7 @@ def outcome(name: str, running: concurrent.futures.Future) -> None:
 def main() -> None:
     """The tests wait most of the time, so they run side by side."""
     require_postgres()
+    own_network.enter()  # The recorded data names ports that another program may have here.
     tests = harness.tests_of(globals())
     with PrivatePostgres() as server, concurrent.futures.ThreadPoolExecutor(len(tests)) as pool:
         harness.run_cases({name: functools.partial(outcome, name, pool.submit(tests[name], server))

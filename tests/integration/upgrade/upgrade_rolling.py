@@ -128,6 +128,7 @@ def test_upgrade_and_roll_back():
         backup = pathlib.Path(c.path("backup"))
         old_backup_service = c.start_backup(backup, "--no-postgres")
         c.shop("S", "A", units=10000000)
+        format_8.stock_shelf(c)  # It waits until no event is pending, which may never happen under load.
         with Load(c, "S", "A", threads=2, pause_s=0.02) as load:
             first, *others = leader_last(c)
             replace_nodes(c, load, [first], NEW)
@@ -177,7 +178,8 @@ def test_previous_release_in_format_8():
             c.shop("S", "A", units=10000000)
             with Load(c, "S", "A", threads=2, pause_s=0.02) as load:
                 first, *others = leader_last(c)
-                replace_nodes(c, load, [first], NEW)
+                replace_node(c, first, NEW)
+                load.wait_for(20)  # Until the raise, that node follows but serves no read, not even its digest.
                 assert in_force(c) == 8
                 lead_with(c, NEW)
                 expect_in_step(c, load)
