@@ -398,11 +398,8 @@ describe("money that goes back", { concurrency: true }, () => {
                 await assertOutcome(shop, paid, { ...WITHDRAWN, alerts: 1 })
                 paid.payment.closeDispute(paid.payment.disputes[0] ?? assert.fail(), end)
                 if (end === "lost") return assertOutcome(shop, paid, { ...WITHDRAWN, alerts: 1 })
-                await assertOutcome(shop, paid, { ...afterRefunds(), alerts: 2 })
-                assert.match(alertsOf(shop, paid)[1] ?? "", /Record it again.*Amount: €120\.00/s)
-                await assertHold(paid, TO_CHECK)
-                await refund(paid) // as the mail advises
-                await assertOutcome(shop, paid, { ...afterRefunds(12_000), alerts: 2 })
+                await assertOutcome(shop, paid, { ...afterRefunds(12_000), alerts: 1 })
+                await assertHold(paid, null)
             })
 
             test(`about a part blocks a recorded refund, and is ${end}`, async () => {
@@ -443,6 +440,26 @@ describe("money that goes back", { concurrency: true }, () => {
             await assertHold(paid, "the payment is disputed")
             paid.payment.closeDispute(dispute, "lost")
             await assertOutcome(shop, paid, WITHDRAWN)
+        })
+
+        test("that holdfast took for a recorded refund leaves that refund to the staff once it is won", async () => {
+            const paid = await buy(), holdfast = new Holdfast({ url: shop.cluster.url })
+            shop.stripe.once("before", "refunds.create", paid.email, async () => {
+                // Without the reason chargeback, this total looks like the execution of the refund.
+                await holdfast.reportPayment({
+                    type: "payment.refunded", payment_id: paid.payment.id, order_id: paid.order, refunded_amount: 12_000,
+                    currency: "EUR", as_of: new Date().toISOString(),
+                }, shop.cluster.secret("payment-webhook"))
+                paid.payment.dispute()
+            })
+            await refund(paid)
+            await assertOutcome(shop, paid, { ...WITHDRAWN, alerts: 1 })
+            win(paid)
+            await assertOutcome(shop, paid, { ...afterRefunds(), alerts: 2 })
+            assert.match(alertsOf(shop, paid)[1] ?? "", /Record it again.*Amount: €120\.00/s)
+            await assertHold(paid, TO_CHECK)
+            await refund(paid) // as the mail advises
+            await assertOutcome(shop, paid, { ...afterRefunds(12_000), alerts: 2 })
         })
 
         test("gives the reason chargeback only to the totals that it has changed", async () => {
