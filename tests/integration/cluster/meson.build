@@ -39,6 +39,9 @@ test('restore-losses', find_program('python3'), args: [files('restore_losses.py'
 test('restore-state', find_program('python3'), args: [files('restore_state.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
+test('restore-older', find_program('python3'), args: [files('restore_older.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfast_gateway, holdfastctl, faultclock], suite: 'cluster', timeout: 300)
+
 test('restore-once', find_program('python3'), args: [files('restore_once.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'cluster', timeout: 300)
 
