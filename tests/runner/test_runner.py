@@ -168,8 +168,8 @@ class Building(unittest.TestCase):
 
     def test_a_machine_with_only_a_compiler(self):
         with tempfile.TemporaryDirectory() as top, unittest.mock.patch.dict(os.environ, PATH=top, CC="/opt/bin/gcc"):
-            self.assertEqual(toolchain.environment(GCC), {"CC": "/opt/bin/gcc", "CC_LD": "bfd"})
-            self.assertEqual(toolchain.environment(ASAN), {"CC": "clang-22", "CC_LD": "bfd"})
+            for build, compiler in (GCC, "/opt/bin/gcc"), (ASAN, "clang-22"):
+                self.assertEqual(toolchain.environment(build), {"CC": compiler, "CC_FOR_BUILD": compiler, "CC_LD": "bfd"})
 
 
 class FindingNode(unittest.TestCase):

@@ -13,4 +13,6 @@ def compiler(build: Build) -> str:
 
 
 def environment(build: Build) -> dict[str, str]:
-    return {"CC": compiler(build), "CC_LD": build.linker if shutil.which(f"ld.{build.linker}") else "bfd"}
+    """A cross build takes its compiler from the cross file, and compiles its code generators with CC_FOR_BUILD."""
+    return {"CC": compiler(build), "CC_FOR_BUILD": compiler(build),
+            "CC_LD": build.linker if shutil.which(f"ld.{build.linker}") else "bfd"}
