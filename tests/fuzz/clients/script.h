@@ -54,7 +54,7 @@ enum origin {
     REDIRECTED,   /* at the redirect listener */
     ORIGINS,
 };
-#define FROM(origin, protocol) ((origin)*VISITOR_PROTOCOLS + (protocol))
+#define FROM(origin, protocol) ((int)(origin)*VISITOR_PROTOCOLS + (protocol))
 
 enum request {
     GET_LIVENESS,

@@ -58,7 +58,7 @@ static bool has_erased_owner(const struct losses *l, const char *name)
 static enum ctl_exit revoke_credential(struct losses *l, const json_t *entry)
 {
     const char *name = losses_text(entry, "about");
-    const char *obstacle = "", *code = "refused";
+    const char *obstacle, *code = "refused";
     enum ctl_exit rv = CTL_OK;
     bool done = false;
     if (is_own_credential(l, name)) { /* without it, nothing else could be settled */
