@@ -158,7 +158,7 @@ def test_shipped_units_are_rewritten():
 
 
 def test_loss_of_an_earlier_release_is_recorded():
-    """Before data format 9, an accepted loss left only its audit entry. The test makes one of the entry of a run without a loss."""
+    """Before data format 9, an accepted loss left only its audit entry. The test edits the entry of a run without a loss."""
     with open_shop() as shop:
         refunded, intact, handed = shop.sell_cart(), shop.sell_cart(), shop.sell_cart()
         shop.sell_cart()
