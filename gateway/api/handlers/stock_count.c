@@ -55,14 +55,6 @@ bool stock_count_needs_withheld(const struct stock_count *count)
     return count->unshipped < 0 || (count->sold >= 0 && count->unshipped > count->sold);
 }
 
-enum withheld_source stock_count_withheld_source(const Holdfast__NodeStatusResult *leader)
-{
-    if (!leader->knows_withheld && !leader->persister_configured) {
-        return WITHHELD_NONE;
-    }
-    return withheld_source_of(leader);
-}
-
 struct command stock_count_undated(const struct stock_count *count)
 {
     struct command c = {.kind = COMMAND_STOCK_COUNT,
@@ -171,7 +163,7 @@ static void take_withheld(struct exchange *x, const Holdfast__Response *r)
 
 static void take_leader_status(struct exchange *x, const Holdfast__Response *r)
 {
-    enum withheld_source source = stock_count_withheld_source(r->node_status);
+    enum withheld_source source = withheld_source_of(r->node_status);
     if (source == WITHHELD_IN_SKU) {
         upstream_get(x, HOLDFAST__REQUEST__BODY_GET_SKU, UPSTREAM_NEWEST | UPSTREAM_ALL,
                      take_withheld);

@@ -35,9 +35,6 @@ struct stock_count stock_count_read(struct json_fields *f, struct str sku);
 /* Whether held-back units can change the outcome, so that a restored cluster must read them. */
 bool stock_count_needs_withheld(const struct stock_count *count);
 
-/* As withheld_source_of, but WITHHELD_NONE if the cluster has no PostgreSQL from which it could ever learn the units. */
-enum withheld_source stock_count_withheld_source(const Holdfast__NodeStatusResult *leader);
-
 /* The command less the held-back units, without regard to `sold`. */
 struct command stock_count_undated(const struct stock_count *count);
 

@@ -150,7 +150,7 @@ static void check_restored(struct exchange *x, const Holdfast__Response *r)
         free(b);
         return;
     }
-    b->source = stock_count_withheld_source(r->node_status);
+    b->source = withheld_source_of(r->node_status);
     if (b->source != WITHHELD_NONE) {
         /* The other half of the time is left for the commands. */
         b->read_deadline_ms = (uv_now(x->gateway->http.loop) + x->deadline_ms) / 2;
