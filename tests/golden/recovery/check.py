@@ -15,12 +15,10 @@ import sys
 
 import harness
 import own_network
-from clusters.persisting import persister
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres, program, psql
 from recording import HERE, RecordedCluster, Recording
 from shop_figures import MANY, read_figures
-from time_jump import DAY_MS
 
 BUILD = harness.build()
 SERVED = 9  # the format to which a leader raises older data
@@ -258,25 +256,9 @@ def test_interrupted_import(recording, server):
             c.ctl("audit", "--wait", "60s")
 
 
-def test_accepted_loss(recording, server):
-    """PostgreSQL has lost events that no node has any more, and the leader has not imported the withheld units yet."""
-    with RecordedCluster(BUILD, recording, recording.database(server, "resumed"), "resumed") as c:
-        c.ctl("sale", "close", "mugs", "--yes")
-        orders = c.node(1).status()["orders"]
-        c.node(1).stop()
-        c.clock.set(wall=c.clock.words["wall"] + 3 * DAY_MS)
-        c.node(1).start()
-        c.wait("orders and their events leave memory", lambda: 0 < (c.node(1).status() or {}).get("orders", 0) < orders)
-        psql(c.url, "UPDATE holdfast.watermark SET sequence = 0")
-        c.ctl("migrate", "up")
-        c.wait("the leader sees the gap", lambda: "lacks events" in persister(c).get("error", ""))
-        c.ctl("persist", "accept-loss", "--dry-run", says="withheld for lost orders")
-
-
 def applies(case, recording):
     return {
         test_snapshot: True,
-        test_accepted_loss: recording.format == 7,
         test_saved_list: recording.format >= 8,
         test_rollback_hold: "rollback-hold" in recording.stages,
         test_interrupted_import: recording.format == 8,

@@ -14,7 +14,7 @@ from typing import Any
 import harness
 import own_network
 from cluster import Cluster
-from clusters.persisting import wait_persisted
+from clusters.persisting import persister, wait_persisted
 from clusters.unstarted import nodes
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
@@ -106,7 +106,7 @@ def test_one_of_two_servers(server: PrivatePostgres) -> None:
 def test_cluster_init_migrates(server: PrivatePostgres) -> None:
     """With the rights of who runs it. Who may not is told, and the cluster begins without."""
     server.sql("CREATE ROLE guest LOGIN")
-    for name, user, says in ("ours", "postgres", "migrations were applied"), ("theirs", "guest", ADVICE):
+    for name, user, says in ("ours", "postgres", "migrations were applied"), ("theirs", "guest", "was not migrated"):
         url = server.database(name)
         with nodes(BUILD, 2, node_options=["--shards", "4", "--postgres-url", url]) as c:
             for node in c.nodes:
@@ -116,6 +116,8 @@ def test_cluster_init_migrates(server: PrivatePostgres) -> None:
             begun = c.ctl_json("cluster", "init", "--yes", "--postgres-url", url.replace("user=postgres", f"user={user}"),
                                says=says)
             assert begun["format"] == RELEASED == in_force(c), begun
+            if user == "guest":
+                c.wait("the advice", lambda: advises_migration(c))
 
 
 def test_an_older_member(_server: PrivatePostgres) -> None:
@@ -200,6 +202,17 @@ def test_adoption_of_format_1(server: PrivatePostgres) -> None:
         c.ctl("persist", "adopt", c.path("snapshot"), "--cluster-id", c.id, "--yes", "--postgres-url", url,
               says="changes to stock")
         assert c.stage.place("sale2", "newcomer", "too-early", sku="B2").code == "ON_HOLD"
+
+
+def test_loss_before_the_import(server: PrivatePostgres) -> None:
+    """A cluster was restored in format 8, and PostgreSQL has lost events before the leader could import the withheld units."""
+    data, url = harness.ROOT / "tests/golden/format8-23f6113c", server.database("format_8")
+    server.load(url, lzma.decompress((data / "database.sql.xz").read_bytes()))
+    server.sql("UPDATE holdfast.watermark SET sequence = 0", url=url)
+    with Old(BUILD, data, options=["--postgres-url", url]) as c:
+        migrate(c, url)
+        c.wait("the leader sees the gap", lambda: "lacks events" in persister(c).get("error", ""))
+        c.ctl("persist", "accept-loss", "--dry-run", "--postgres-url", url, says="withheld for lost orders")
 
 
 def outcome(name: str, running: concurrent.futures.Future) -> None:
