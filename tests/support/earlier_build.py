@@ -79,9 +79,16 @@ def provide(commit: str, folder: pathlib.Path) -> None:
     (folder / "done").touch()
 
 
+def compiler_options() -> list[str]:
+    """Releases before 0.7.0 were written for compilers that clear all of a union. Since version 15, GCC must be told to."""
+    option = "-fzero-init-padding-bits=all"
+    probe = subprocess.run(["cc", option, "-fsyntax-only", "-xc", os.devnull], capture_output=True, check=False)
+    return [f"-Dc_args={option} {os.environ.get('CFLAGS', '')}"] if probe.returncode == 0 else []
+
+
 def make_build(folder: pathlib.Path) -> None:
     compiler = "ccache cc" if shutil.which("ccache") else "cc"
-    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS], check=True,
+    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS, *compiler_options()], check=True,
                    stdout=subprocess.DEVNULL, env={"CC": compiler, "CCACHE_NOHASHDIR": "1", **os.environ})
     subprocess.run(["ninja", "-C", folder / "build", *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
     for link in filter(pathlib.Path.is_symlink, list(folder.glob("build/tools/*"))):  # They must follow a copy.
