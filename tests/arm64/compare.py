@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The native build and the arm64 build reach the same states, open each other's data, and form one cluster.
 
-Usage: compare.py NATIVE_BUILD EMULATED_BUILD DATA_FORMAT [Compare.test_NAME]
+Usage: compare.py NATIVE_BUILD EMULATED_BUILD [Compare.test_NAME]
 EMULATED_BUILD is the folder of emulate.py, such as build-arm64/emulated.
 """
 import os
@@ -21,7 +21,6 @@ from cluster import Cluster, Load  # noqa: E402
 
 NATIVE = pathlib.Path(sys.argv.pop(1)).resolve()
 ARM64 = pathlib.Path(sys.argv.pop(1)).resolve()
-DATA_FORMAT = sys.argv.pop(1)
 
 # The simulator prints a digest of its events and log records, and the property test one of the engine's states.
 SEEDED_RUNS = (
@@ -45,7 +44,7 @@ def exchange_data(writer: pathlib.Path, reader: pathlib.Path) -> None:
     golden = ROOT / "tests/golden"
     with tempfile.TemporaryDirectory(prefix="hf-arm64-") as top:
         files = pathlib.Path(top, "exchanged")
-        subprocess.run([sys.executable, golden / "make", writer, files, "HEAD", DATA_FORMAT], check=True)
+        subprocess.run([sys.executable, golden / "make", writer, files, "HEAD"], check=True)
         assert (files / "snapshot.xz").exists(), "no backup was made"
         subprocess.run([sys.executable, golden / "check.py", reader, files], check=True)
         subprocess.run([sys.executable, golden / "database.py", reader, files], check=True)

@@ -2,6 +2,6 @@
 native_build = meson.project_source_root() / 'build-test'
 foreach part : ['digests', 'crc', 'data_from_arm64', 'data_to_arm64', 'mixed_cluster']
   test('arm64-' + part.replace('_', '-'), find_program('python3'),
-    args: [files('compare.py'), native_build, meson.project_build_root(), released_format, 'Compare.test_' + part],
+    args: [files('compare.py'), native_build, meson.project_build_root(), 'Compare.test_' + part],
     suite: 'arm64', timeout: 300)
 endforeach
