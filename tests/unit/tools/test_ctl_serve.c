@@ -197,7 +197,7 @@ static void test_any_output_becomes_json(void **state)
     stream_close_source(&relay);
     stream_finish(60000);
     assert_true(dup2(standard_error, STDERR_FILENO) >= 0);
-    rewind(log);
+    assert_int_equal(fseek(log, 0, SEEK_SET), 0);
     expect_line(log, "holdfast-relay", "a?b?");
     expect_line(log, "holdfast-relay", "{}");
     expect_line(log, "holdfast-relay", "{\"service\":1}");

@@ -44,6 +44,7 @@ struct losses_origin {
     bool is_half_settled;
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): a command has only one */
 struct losses {
     struct ctl *ctl;
     struct backup_point backup;
