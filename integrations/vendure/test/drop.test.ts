@@ -368,7 +368,7 @@ test("cancelling a cart releases its reservation", async () => {
 test("cancellations and refunds reach holdfast once, even if answers are lost", async () => {
     const { drop, buyer } = await paidBuyer(2)
     await cancelUnit(buyer)
-    await buyer.noted(/should keep 12490 of the payment and has 24490/)
+    await synchronized(buyer.id)
     assert.equal(await available(drop), 1)
     await refund(buyer, 12000)
     network.loseAnswers = "/refund"
@@ -402,6 +402,7 @@ test("units that holdfast has not sold, or has refunded, do not ship", async () 
     const second = (await paidBuyer()).buyer
     await ctl("order", "refund", second.reservation, "--restock")
     await assert.rejects(ship(second), /HOLDFAST_NOT_SOLD/)
+    await second.noted(/should keep 0 of the payment and has 12490/)
 })
 
 /** What staff do: cancel one unit, ship both, or refund an amount. */
