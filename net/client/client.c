@@ -60,11 +60,11 @@ static uint64_t leader_id(const struct client *c)
     return c->leader == NULL ? 0 : c->detour ? c->leader->leader_id : c->leader->id;
 }
 
-/* A node that others name. One that leads, and that only we do not hear, is no use. */
+/* A node that others name. One that leads, and that only we do not hear, is no use. Its status shows whether it is outdated. */
 static bool may_follow_hint(const struct client *c, const struct client_node *n)
 {
     uint64_t now_ms = uv_now(c->loop);
-    return n != NULL && n->open && !n->unverified &&
+    return n != NULL && n->open && !n->unverified && n->heard_ms != 0 &&
            (now_ms - c->leader_heard_ms < CLIENT_DETOUR_MS || !client_node_suspect(n, now_ms));
 }
 

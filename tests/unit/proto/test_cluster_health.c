@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "base/check.h"
 #include "net/client/backup_health.h"
 #include "net/client/cluster_health.h"
 
