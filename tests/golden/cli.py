@@ -328,13 +328,19 @@ def matches(old: object, new: object) -> bool:
     return type(old) is type(new) and old == new
 
 
+def is_former_name(key: str, record: dict) -> bool:
+    """Whether a recorded member only repeated another one, under a name that the manual did not show."""
+    name = cli_script.FORMER_NAMES.get(key)
+    return name in record and record[name] == record[key]
+
+
 def differences(old: object, new: object, where: str, any_rows: bool) -> Iterator[str]:
     """Yields each difference that could break a program. where: the output format, then the path to the value."""
     if isinstance(old, dict) and isinstance(new, dict):
         for key, member in old.items():
             if key in new:
                 yield from differences(member, new[key], f"{where}/{key}", any_rows)
-            else:
+            elif not is_former_name(key, old):
                 yield f"{where}/{key} is missing"
     elif isinstance(old, list) and isinstance(new, list):
         columns = where.startswith("plain/")

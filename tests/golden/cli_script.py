@@ -20,6 +20,9 @@ NOT_PINNED = {
 # Values that a newer data format changes on purpose, as cli.py reports them. Each needs an upgrade note in the changelog.
 DIFFERENCES = set()
 
+# Members that 0.7.0 printed twice, and the name that remains.
+FORMER_NAMES = {"id": "order_id", "sale": "sale_id", "user": "user_id", "token": "fencing_token"}
+
 # JSON members of any command of which only the type is pinned. Times and unnamed order ids are recognised by their form.
 VARYING_MEMBERS = """
 detail cure error log_index created_index changed_index raised_index applied_index commit_index checkpoint_index last_index

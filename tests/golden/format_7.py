@@ -108,7 +108,7 @@ def write_recalls(shop: Shop) -> None:
     """Late payments recall their orders and their users' totals. One user has already bought all that the sale allows."""
     for user, outcome in (("greedy", "refund_due"), ("honest", "paid")):
         (order,) = shop.cluster.ctl_json("order", "list", "--sale", shop.name("past"), "--user", user, "--status", "expired")
-        assert shop.report("late-" + user, order["id"], "ch-late-" + user) == outcome
+        assert shop.report("late-" + user, order["order_id"], "ch-late-" + user) == outcome
 
 
 def put_offers(shop: Shop, sale: str, prices: dict[str, int]) -> None:

@@ -54,7 +54,8 @@ def check_repeated_payment(c):
 
 def check_catalogue(c):
     c.ctl("sale", "put", "all-year", "--catalogue", "--currency", "EUR")
-    c.ctl("order", "pay", c.ctl_json("order", "place", "all-year", "--user", "guest", "--line", "A1=20", "--line", "B1")["id"])
+    cart = c.ctl_json("order", "place", "all-year", "--user", "guest", "--line", "A1=20", "--line", "B1")
+    c.ctl("order", "pay", cart["order_id"])
 
 
 def check_waiting_lines(c):

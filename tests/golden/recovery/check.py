@@ -66,7 +66,7 @@ def expect_exactly(c, sale, name, units):
     """The sale sells this many units of the SKU, and no more."""
     place = ("order", "place", sale, "--user", "newcomer", "--line")
     assert c.ctl_json(*place, f"{name}={units + 1}", status=REFUSED)["code"] == "SOLD_OUT"
-    c.ctl("order", "pay", c.ctl_json(*place, f"{name}={units}")["id"])
+    c.ctl("order", "pay", c.ctl_json(*place, f"{name}={units}")["order_id"])
 
 
 def wait_for_expiry(c, recording):
@@ -201,7 +201,7 @@ def test_resumed(recording, server):
     """A cluster that an earlier release restored. Before format 9, only the ledger in PostgreSQL knows its withheld units."""
     with RecordedCluster(BUILD, recording, recording.database(server, "resumed"), "resumed") as c:
         wait_for_expiry(c, recording)
-        c.ctl("order", "pay", c.ctl_json("order", "place", "mugs", "--user", "before-the-migration", "--line", "mug")["id"])
+        c.ctl("order", "pay", c.ctl_json("order", "place", "mugs", "--user", "before-the-migration", "--line", "mug")["order_id"])
         c.ctl("migrate", "up")
         c.wait("the withheld units", lambda: sku(c, "mug")["withheld"] > 0)
         preorder = recording.stages["resumed"]["skus"]["preorder"]["available"]

@@ -20,7 +20,7 @@ from processes import free_port, wait
 
 
 def paid_order(user):
-    order = ctl("order", "place", "show", "--user", user, "--line", "adult")["id"]
+    order = ctl("order", "place", "show", "--user", user, "--line", "adult")["order_id"]
     ctl("order", "pay", order)
     return order
 

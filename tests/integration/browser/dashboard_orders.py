@@ -88,7 +88,7 @@ def wait_for_result(driver, text):
 
 def check_refused_refund(driver, c):
     """Somebody else refunds the order while the dashboard asks its question."""
-    order = c.ctl_json("order", "place", "show", "--user", "gus", "--line", "child=2")["id"]
+    order = c.ctl_json("order", "place", "show", "--user", "gus", "--line", "child=2")["order_id"]
     c.ctl("order", "pay", order)
     look_up(driver, order, "paid")
     choose(driver, "Refund…", "1", "0")
@@ -106,7 +106,7 @@ def check_refunds(driver, c):
     def state():
         found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "programme")
         return found["status"], found["refunded_amount"], sku["sold"], sku["available"]
-    order = c.ctl_json("order", "place", "show", "--user", "fay", "--line", "programme=4")["id"]
+    order = c.ctl_json("order", "place", "show", "--user", "fay", "--line", "programme=4")["order_id"]
     c.ctl("order", "pay", order)
     look_up(driver, order, "paid")
     assert "decimal places" in choose(driver, "Refund…", "1", "1.234")
@@ -134,7 +134,7 @@ def check_refunds(driver, c):
 
 
 def check_restock(driver, c):
-    order = c.ctl_json("order", "place", "show", "--user", "eve", "--line", "programme=2")["id"]
+    order = c.ctl_json("order", "place", "show", "--user", "eve", "--line", "programme=2")["order_id"]
     c.stage.pay(order, "card-1", 1000)
     c.ctl("payment", "refunded", "card-1", "--total", "1000", "--currency", "EUR")
     look_up(driver, order, "refunded")
@@ -151,7 +151,7 @@ def check_restock(driver, c):
 
 def check_exchanges(driver, c):
     first = c.ctl_json("order", "place", "show", "--user", "ann", "--line", "adult=2", "--extra", "Delivery=490",
-                       "--extra", f"{LABEL}=-600")["id"]
+                       "--extra", f"{LABEL}=-600")["order_id"]
     c.ctl("order", "pay", first)
     c.ctl("order", "set", first, "--exchanges", "closed")
     look_up(driver, first, "paid")
@@ -179,13 +179,13 @@ def check_exchanges(driver, c):
 
 def check_paid_orders(driver, c):
     """Two orders were paid, and one of them exchanged twice."""
-    c.ctl("order", "pay", c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme")["id"])
+    c.ctl("order", "pay", c.ctl_json("order", "place", "show", "--user", "dan", "--line", "programme")["order_id"])
     eventually(driver, lambda: "6 left" in text_of(driver, ".sale .parts"), "the third order is not shown")
     eventually(driver, lambda: text_of(driver, ".sale dd") == "3", "its payment is not counted")
 
 
 def check_payment_under_way(driver, c):
-    order = c.ctl_json("order", "place", "show", "--user", "cat", "--line", "child")["id"]
+    order = c.ctl_json("order", "place", "show", "--user", "cat", "--line", "child")["order_id"]
     body = json.dumps({"type": "payment.pending", "payment_id": "debit-1", "order_id": order}).encode()
     c.stage.expect(200, "POST", "/v1/payments/events", body, headers=c.stage.signature("debit-1", body))
     look_up(driver, order, "payment under way")

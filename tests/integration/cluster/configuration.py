@@ -245,9 +245,8 @@ def test_refusals_have_one_vocabulary(stage):
     assert "only" in run.stderr or "SOLD_OUT" in run.stderr, run.stderr
     assert stage.ctl("order", "place", "S", "--user", "u", "--line", "A=2", status=REFUSED).stdout == ""
     placed = stage.ctl_json("order", "place", "S", "--user", "u", "--line", "A")
-    assert placed["order_id"] == placed["id"]
-    shown = stage.expect(200, "GET", f"/v1/orders/{placed['id']}?consistency=strong", who="viewer").json
-    record = stage.ctl_json("order", "get", placed["id"])
+    shown = stage.expect(200, "GET", f"/v1/orders/{placed['order_id']}?consistency=strong", who="viewer").json
+    record = stage.ctl_json("order", "get", placed["order_id"])
     shown["lines"][0].update(restockable=0, shipped=0)  # holdfastctl prints the fields that HTTP leaves out
     assert {k: record.get(k) for k in shown} == shown, (record, shown)
     missing = stage.ctl_json("sku", "get", "B", status=REFUSED)

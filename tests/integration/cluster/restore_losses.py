@@ -403,7 +403,7 @@ class Losses(unittest.TestCase):
         return order
 
     def exchange(self, order, *options):
-        return self.cluster.ctl_json("order", "exchange", order, *options)["id"]
+        return self.cluster.ctl_json("order", "exchange", order, *options)["order_id"]
 
     def report(self, kind, order, **members):
         stage = self.cluster.stage
@@ -428,10 +428,10 @@ class Losses(unittest.TestCase):
 
     def test_lost_carts_keep_their_prices(self):
         def cart(*options):
-            return self.cluster.ctl_json("order", "place", "shop", "--user", "guest", *options)["id"]
+            return self.cluster.ctl_json("order", "place", "shop", "--user", "guest", *options)["order_id"]
 
         def states():
-            found = {order["id"]: order for order in self.cluster.ctl_json("order", "list")}
+            found = {order["order_id"]: order for order in self.cluster.ctl_json("order", "list")}
             return [[order.get(name) for name in ("status", "lines", "extras", "currency", "refunded_amount")]
                     for first in (*paid, long) for order in (found[first], found.get(found[first].get("replaced_by"), {}))]
 
@@ -724,7 +724,7 @@ class Losses(unittest.TestCase):
                 for table in ("orders", "events", "set_aside", "audit_log", "refunds", "stock_changes")))
         self.sale({"A": 5, "B": 5})
         first = self.cluster.ctl_json("order", "place", "S", "--user", "zoe", "--line", "A=2", "--extra", "To ZOE street=50",
-                                      "--reference", "ZOE-1", "--note", "Ring at ZOE")["id"]
+                                      "--reference", "ZOE-1", "--note", "Ring at ZOE")["order_id"]
         self.pay(first, 550)
         given = self.exchange(first, "--user", "yan")
         self.cluster.ctl_json("order", "refund", given, "--line", "A=1", "--reason", "ZOE complained")
@@ -783,7 +783,8 @@ class Losses(unittest.TestCase):
 
         def closed():
             found = [self.cluster.ctl_json("order", "get", first) for first in firsts]
-            return [bool(self.cluster.ctl_json("order", "get", o["replaced_by"] or o["id"])["exchanges_closed"]) for o in found]
+            return [bool(self.cluster.ctl_json("order", "get", o["replaced_by"] or o["order_id"])["exchanges_closed"])
+                    for o in found]
 
         self.sale({"M": 9, "L": 9})
         firsts = kept, opened, shipped, before, after = [self.bought(user, "M") for user in "abcde"]
@@ -841,7 +842,7 @@ class Losses(unittest.TestCase):
         self.report("pending", debit)
         self.report("failed", failed)
         self.report("refunded", disputed, refunded_amount=0, as_of=1795363201)
-        lost = self.cluster.ctl_json("order", "place", "S", "--user", "h", "--line", "A", "--extra", "Delivery=90")["id"]
+        lost = self.cluster.ctl_json("order", "place", "S", "--user", "h", "--line", "A", "--extra", "Delivery=90")["order_id"]
         self.report("pending", lost)
 
         def state():
@@ -1277,7 +1278,7 @@ class Losses(unittest.TestCase):
         self.cluster.ctl_json("sale", "put", "S", "--offer", "B=250", "--orders-per-user", "1")
         for user in ("first", "second", "third", "fourth", "fifth", "sixth"):
             self.cluster.ctl_json("line", "enter", "S", user, "A")
-        orders = {o["user_id"]: o["id"] for o in self.cluster.ctl_json("order", "list")}
+        orders = {o["user_id"]: o["order_id"] for o in self.cluster.ctl_json("order", "list")}
         self.assertEqual(set(orders), {"first", "second"})
         self.save()
         self.cluster.ctl_json("order", "cancel", orders["first"])  # the unit goes to the third

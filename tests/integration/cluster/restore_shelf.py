@@ -75,7 +75,7 @@ def check_restored_orders(uses_shell: bool) -> None:
         shop.ctl("order", "ship", exchanged, "--line", "mug=2")
         shop.ctl("sku", "put", "hat", "--floor", 7)
         new = shop.ctl("order", "exchange", exchanged, "--line", "mug=2", "--line", "hat=1", "--price", "hat=50",
-                       "--shipped")["id"]
+                       "--shipped")["order_id"]
         shop.ctl("sku", "put", "hat", "--floor", 8, "--title", "floor 1; Hat")
         shop.ctl("sku", "put", "mug", "--title", "floor 3")
         shop.ctl("order", "ship", new, "--line", "hat=1")

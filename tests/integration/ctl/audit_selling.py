@@ -106,7 +106,7 @@ class AuditWhileSelling(unittest.TestCase):
         return "".join(self.server.sql(statement, url) for url in self.urls)
 
     def place(self, sale="shop", sku="B"):
-        return self.ctl("order", "place", sale, "--user", next(self.names), "--line", f"{sku}=3")["id"]
+        return self.ctl("order", "place", sale, "--user", next(self.names), "--line", f"{sku}=3")["order_id"]
 
     def paid(self, *where):
         order = self.place(*where)
@@ -170,7 +170,7 @@ class AuditWhileSelling(unittest.TestCase):
             return int(self.server.sql(f"SELECT holdfast.shard('{user}', 4)", self.urls[0])) >= 2
         was_on_b = is_on_b(self.ctl("order", "get", order)["user_id"])
         user = next(name for name in self.names if is_on_b(name) != was_on_b)
-        return self.ctl("order", "exchange", order, "--user", user, "--waive-difference", *options)["id"]
+        return self.ctl("order", "exchange", order, "--user", user, "--waive-difference", *options)["order_id"]
 
     def report(self, kind, order, **members):
         stage = self.cluster.stage

@@ -26,12 +26,12 @@ class TheAudit(Case):
         j("eligibility", "grant", "a-sale", "a-u")
         j("eligibility", "revoke", "a-sale", "a-u")
         cls.orders = {user: j("order", "place", "a-sale", "--user", f"a-{user}", "--line", "a-1=2", "--line",
-                              "a-2")["id"] for user in "vwxyz"}
+                              "a-2")["order_id"] for user in "vwxyz"}
         j("order", "pay", cls.orders["w"])
         j("order", "cancel", cls.orders["x"])
         j("order", "pay", cls.orders["y"])
         j("order", "refund", cls.orders["y"])
-        late = j("order", "place", "a-late", "--user", "a-late", "--line", "a-1")["id"]
+        late = j("order", "place", "a-late", "--user", "a-late", "--line", "a-1")["order_id"]
         wait("the order expires", lambda: j("order", "get", late)["status"] == "expired", every_s=0.1)
         assert j("order", "pay", late)["status"] == "refund_due"
         CLUSTER.ctl("order", "pay", late, "--idempotency-key", "again", status=None)  # rejected: an event, too

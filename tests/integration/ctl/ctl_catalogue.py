@@ -71,18 +71,18 @@ def check_carts(c):
     assert place(c, "ann", "--line=A")["status"] == "pending_payment"
     long = place(c, "ann", *ALL_LINES, *ALL_PRICES)
     assert long["amount"] == 1010000, long
-    assert c.ctl_json("order", "cancel", long["id"], *ALL_LINES[:99])["amount"] == 20000
+    assert c.ctl_json("order", "cancel", long["order_id"], *ALL_LINES[:99])["amount"] == 20000
 
     c.ctl("sku", "put", "size=2")
     c.ctl("sku", "adjust", "size=2", "+5")
-    order = place(c, "ann", "--line=A", "--line=A=2", "--price=A=12,90")["id"]
+    order = place(c, "ann", "--line=A", "--line=A=2", "--price=A=12,90")["order_id"]
     c.ctl("order", "replace", order, "--line=A", "--line=size=2=1", status=USAGE, says="size=2")
-    order = c.ctl_json("order", "replace", order, "--line=A", "--line=size=2=1", "--price=size=2=500")["id"]
+    order = c.ctl_json("order", "replace", order, "--line=A", "--line=size=2=1", "--price=size=2=500")["order_id"]
     assert prices(c, order) == {"A": 1290, "size=2": 500}
     c.ctl("order", "pay", order)
     c.ctl("order", "exchange", order, "--line=A", f"--line={SKUS[0]}", status=USAGE, says=SKUS[0])
     new = c.ctl_json("order", "exchange", order, "--line=A", f"--line={SKUS[0]}", f"--price={SKUS[0]}=3.00")
-    assert (new["refunded_now"], prices(c, new["id"])) == (200, {"A": 1290, SKUS[0]: 300}), new
+    assert (new["refunded_now"], prices(c, new["order_id"])) == (200, {"A": 1290, SKUS[0]: 300}), new
 
 
 def test_commands():
@@ -101,7 +101,7 @@ def check_pages(c, orders):
     page = c.stage.expect(200, "GET", "/v1/orders?limit=500&user_id=guest", who="backend").json
     assert 80 <= len(page["items"]) < len(orders), len(page["items"])
     listed = c.ctl_json("order", "list", "--sale", "shop", "--limit", "500")
-    assert [(order["id"], len(order["lines"])) for order in listed] == orders[::-1]
+    assert [(order["order_id"], len(order["lines"])) for order in listed] == orders[::-1]
 
 
 def test_pages_of_long_carts():
@@ -142,7 +142,7 @@ def test_upkeep_while_selling():
 
         open_shop(c)
         c.stage.put_sku("A", 1000000)
-        order = place(c, "alice", *ALL_LINES, *ALL_PRICES)["id"]
+        order = place(c, "alice", *ALL_LINES, *ALL_PRICES)["order_id"]
         c.ctl("user", "erase", "alice", "--yes", *database, status=REFUSED, says="--sale shop --user alice")
         c.ctl("order", "pay", order)
         in_memory = c.ctl_json("order", "get", order)

@@ -53,8 +53,8 @@ class Counts(Case):
 
         # Both kits were shipped. One comes back, and the cup that replaces it is shipped later, whatever else changes.
         paid_at = CLUSTER.ctl_json("order", "get", self.order)["changed_at"]
-        new = CLUSTER.ctl_json("order", "get", CLUSTER.ctl_json("order", "exchange", self.order, "--line", "cup")["id"])
-        self.expect(OK, "order", "set", new["id"], "--note", "fragile")
+        new = CLUSTER.ctl_json("order", "get", CLUSTER.ctl_json("order", "exchange", self.order, "--line", "cup")["order_id"])
+        self.expect(OK, "order", "set", new["order_id"], "--note", "fragile")
         for cups, until in ((9, paid_at), (8, new["created_at"])):
             self.assertEqual(self.add(write("shelf.csv", f"sku,stock\ncup,{cups}\nsaucer,8\n"), "--shipped-until", until), (0, 0))
 

@@ -30,7 +30,7 @@ class Staff:
         return json.loads(self.run(kind, text + " -o json", status).stdout)
 
     def place(self, user, options):
-        return self.json("gateway", f"order place shirts --user {user} {options}")["id"]
+        return self.json("gateway", f"order place shirts --user {user} {options}")["order_id"]
 
     def paid(self, user, options):
         order = self.place(user, options)
@@ -102,11 +102,11 @@ def exchanges(s):
     assert (second["status"], second["amount"], second["replaces"], second["paid_with"]) == ("paid", 0, first, first), second
     assert s.json("warehouse", "sku get m")["received"] == 99
     shown = s.shown(f"order get {first}")
-    assert (shown["REPLACED BY"], shown["REFUNDED"]) == (second["id"], "0.00"), shown
+    assert (shown["REPLACED BY"], shown["REFUNDED"]) == (second["order_id"], "0.00"), shown
     assert (shown["LINES"], shown["HOLDS"]) == ("m=1", "-"), shown
-    shown = s.shown(f"order get {second['id']}")
+    shown = s.shown(f"order get {second['order_id']}")
     assert (shown["PAID WITH"], shown["HOLDS"]) == (first, "silk=1"), shown
-    assert second["id"] in s.run("support", f"order exchange {first} --line kids", REFUSED).stderr
+    assert second["order_id"] in s.run("support", f"order exchange {first} --line kids", REFUSED).stderr
 
     first = s.paid("cat", "--line m")
     for replayed in (False, True):
@@ -114,7 +114,7 @@ def exchanges(s):
         assert "refund 5.00 EUR" in done.stderr and first in done.stderr, done.stderr
         second = json.loads(done.stdout)
         assert (second["refunded_now"], second["replayed"]) == (500, replayed), second
-    assert s.json("support", f"order get {second['id']}")["user"] == "dan"
+    assert s.json("support", f"order get {second['order_id']}")["user_id"] == "dan"
 
     unpaid = s.place("guest-7", "--line m")
     moved = s.json("support", f"order exchange {unpaid} --user eve")
@@ -170,7 +170,7 @@ def audit_log(s):
     assert [e["reason"] for e in entries("sku.put") if e["about"] == "family"][0] == "parts chair=4; Family"
 
     # An erasure replaces user_id. So no other field may name who received the order, and none who gave it.
-    others = " ".join(str(value) for name, value in cheaper.items() if name not in ("user_id", "user", "subject"))
+    others = " ".join(str(value) for name, value in cheaper.items() if name not in ("user_id", "subject"))
     assert not {"cat", "dan"} & set(re.findall(r"\w+", others)), cheaper
 
 
@@ -191,11 +191,12 @@ def amounts(s):
     assert list(changed) == ["id", "phase", "version", "log_index", "replayed"], changed
     order = s.json("gateway", "order place prices --user gus --line programme --extra Delivery=0.49")
     assert order["amount"] == 2490, order
-    assert s.json("support", f"order set {order['id']} --extra Voucher=-0,5")["amount"] == 1500
-    s.run("finance", f"order pay {order['id']} --amount 1.50 --currency KWD --idempotency-key ch_gus")
-    s.run("finance", f"order refund {order['id']} --amount 0.00", USAGE)  # an amount of 0 would mean everything
-    assert s.json("finance", f"order refund {order['id']} --amount 0.25")["refunded_now"] == 250
-    reported = s.cluster.ctl_json("payment", "refunded", "ch_gus", "--order", order["id"], "--total", "0.75", "--currency", "KWD")
+    assert s.json("support", f"order set {order['order_id']} --extra Voucher=-0,5")["amount"] == 1500
+    s.run("finance", f"order pay {order['order_id']} --amount 1.50 --currency KWD --idempotency-key ch_gus")
+    s.run("finance", f"order refund {order['order_id']} --amount 0.00", USAGE)  # an amount of 0 would mean everything
+    assert s.json("finance", f"order refund {order['order_id']} --amount 0.25")["refunded_now"] == 250
+    reported = s.cluster.ctl_json("payment", "refunded", "ch_gus", "--order", order["order_id"], "--total", "0.75",
+                                  "--currency", "KWD")
     assert reported["refunded_amount"] == 750, reported
 
 

@@ -104,7 +104,7 @@ class Host(Holdfastctl):
         return self.ctl_json("sku", "get", "A")["available"]
 
     def lease_token(self):
-        return self.ctl_json("lease", "acquire", uuid.uuid4().hex, "--owner", "test", "--ttl", "1m")["token"]
+        return self.ctl_json("lease", "acquire", uuid.uuid4().hex, "--owner", "test", "--ttl", "1m")["fencing_token"]
 
     def copy_backup(self, name, has_dump=True):
         """With everything that the cluster has acknowledged."""
@@ -564,7 +564,7 @@ def test_carts_return_from_the_log(shop):
         host.ctl("sku", "import", "-", "--yes", stdin="sku,stock\n" + "".join(f"{sku},5\n" for sku in ("A", *skus)))
         host.ctl("sale", "put", "s", "--catalogue", "--currency", "EUR")
         order = host.ctl_json("order", "place", "s", "--user", "guest", *(f"--line={sku}" for sku in skus),
-                              *(f"--price={sku}={100 + i}" for i, sku in enumerate(skus)))["id"]
+                              *(f"--price={sku}={100 + i}" for i, sku in enumerate(skus)))["order_id"]
         host.ctl("order", "pay", order)
         host.ctl("order", "refund", order, "--line", skus[-1])
         before = host.ctl_json("order", "get", order)

@@ -177,7 +177,7 @@ def main(build):
         assert (mug["received"], mug["available"]) == (100, 98), mug
 
         # An order that an exchange created has no payment, and says where it is.
-        gift = c.ctl_json("order", "exchange", values["paid"], "--user", "fay")["id"]
+        gift = c.ctl_json("order", "exchange", values["paid"], "--user", "fay")["order_id"]
         asked = ("order", "payments", gift, "--cluster-key-file", c.link_keys.credential("support/staff"))
         c.wait("the payment is found", lambda: f"order payments {values['paid']}" in c.ctl(*asked, status=None).stderr)
 

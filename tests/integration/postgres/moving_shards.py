@@ -134,7 +134,8 @@ class MovingShards(unittest.TestCase):
         """Shard 0 leaves b with the first order of a hand-over, and shard 3 goes there and back with the second."""
         giver, taker = (self.rows("main", f"SELECT min('gift' || n) FROM generate_series(1, 99) n"
                                           f" WHERE holdfast.shard('gift' || n, {SHARDS}) = {shard}")[0] for shard in (0, 3))
-        first = self.cluster.ctl_json("order", "place", "launch", "--user", giver, "--line", "A", "--extra", "Delivery=90")["id"]
+        first = self.cluster.ctl_json("order", "place", "launch", "--user", giver, "--line", "A",
+                                      "--extra", "Delivery=90")["order_id"]
         self.cluster.ctl("order", "pay", first)
         self.cluster.ctl("order", "exchange", first, "--user", taker)
         self.wait_persisted()

@@ -270,7 +270,7 @@ def test_reload_of_the_servers():
 
 def change_orders_in_many_shards(cluster, server, url):
     """Above 128 shards, partial refunds and exchanges lock the order lines of their own shards only."""
-    ids = [cluster.ctl_json("order", "place", "launch", "--user", f"u{n}", "--line", "thing=2")["id"] for n in range(3)]
+    ids = [cluster.ctl_json("order", "place", "launch", "--user", f"u{n}", "--line", "thing=2")["order_id"] for n in range(3)]
     for each in ids:
         cluster.ctl("order", "pay", each)
     wait_persisted(cluster)
@@ -363,8 +363,8 @@ def test_other_encodings():
                 for user, reason in (("ann", "Größe"), ("bob", "za mały 😀 \\ \""), ("eve", "too small")):
                     order(cluster, user)
                     orders = cluster.ctl_json("order", "list", "--user", user)
-                    cluster.ctl("order", "pay", orders[0]["id"])
-                    cluster.ctl("order", "refund", orders[0]["id"], "--reason", reason)
+                    cluster.ctl("order", "pay", orders[0]["order_id"])
+                    cluster.ctl("order", "refund", orders[0]["order_id"], "--reason", reason)
                 wait_persisted(cluster)
                 rows = server.sql("SELECT user_id, reason, payload ->> 'reason' FROM holdfast.orders o "
                                   "JOIN holdfast.outbox e ON e.type = 'order.refunded' "
@@ -373,7 +373,7 @@ def test_other_encodings():
                 bob = r'za ma\u0142y \ud83d\ude00 \ "' if encoding == "LATIN1" else 'za mały 😀 \\ "'
                 assert f"bob|{bob}|{bob}" in rows and "eve|too small|too small" in rows, rows
                 order(cluster, "zoe")
-                zoe = cluster.ctl_json("order", "list", "--user", "zoe")[0]["id"]
+                zoe = cluster.ctl_json("order", "list", "--user", "zoe")[0]["order_id"]
                 texts = {"note": "ł", "extras": [{"label": "Доставка", "amount": 490}, {"label": "ż 😀", "amount": 1}]}
                 cluster.ctl("order", "set", zoe, "--note=ł", "--extra=Доставка=490", "--extra=ż 😀=1")
                 wait_persisted(cluster)

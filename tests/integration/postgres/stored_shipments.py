@@ -51,8 +51,8 @@ class Shop:
     def sell(self, *lines: str) -> str:
         placed = self.cluster.ctl_json("order", "place", "shop", "--user", f"user{next(self.users)}",
                                        *(f"--line={line}" for line in lines))
-        self.ctl("order", "pay", placed["id"])
-        return str(placed["id"])
+        self.ctl("order", "pay", placed["order_id"])
+        return str(placed["order_id"])
 
     def wait_persisted(self) -> None:
         """Also notes the rows, for the rewind."""
@@ -125,7 +125,7 @@ def test_exchange_keeps_shipped_units(shop: Shop) -> None:
     old = shop.sell("mug=2", f"{CUP}=1")
     shop.ctl("order", "ship", old)
     shop.wait_persisted()
-    new = shop.cluster.ctl_json("order", "exchange", old, "--line", "mug=3", "--shipped")["id"]
+    new = shop.cluster.ctl_json("order", "exchange", old, "--line", "mug=3", "--shipped")["order_id"]
     assert (shop.shipped(old), shop.shipped(new)) == (["0", "0"], ["2"])
     assert (shop.ledger(old)[2:], shop.ledger(new)) == ([f"exchange|{CUP}|-1", "exchange|mug|-2"], ["exchange|mug|2"])
 
@@ -157,7 +157,7 @@ def test_rewind(shop: Shop) -> None:
 def test_audit_finds_differences(shop: Shop) -> None:
     shop.ctl("sale", "put", "drop", "--currency", "EUR", "--offer", "mug=100,max=2", "--offer", "kit=100", "--opens", "-1m",
              "--closes", "+1h")
-    order = shop.cluster.ctl_json("order", "place", "drop", "--user", "ann", "--line", "mug=2", "--line", "kit")["id"]
+    order = shop.cluster.ctl_json("order", "place", "drop", "--user", "ann", "--line", "mug=2", "--line", "kit")["order_id"]
     shop.ctl("order", "pay", order)
     shop.ctl("order", "ship", order, "--line", "mug=2")
     shop.wait_persisted()

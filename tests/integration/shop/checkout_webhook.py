@@ -32,7 +32,7 @@ def main():
     with cluster_with_postgres(harness.build(), "--shards", "2") as (cluster, server, url):
         database = ("--postgres-url", url)
         cluster.shop("S", "A", 9)
-        order = cluster.ctl_json("order", "place", "S", "--user", "ann", "--line", "A")["id"]
+        order = cluster.ctl_json("order", "place", "S", "--user", "ann", "--line", "A")["order_id"]
         cluster.ctl("order", "pay", order)
         wait_persisted(cluster)  # A webhook is refused while the leader creates the shards.
 

@@ -121,7 +121,7 @@ def test_only_the_newest_cheaper_sales_are_named(shop):
 
 def test_a_late_cart_without_prices_gets_the_same_advice(shop):
     shop.ctl("sale", "put", "shop", "--catalogue", "--currency", "EUR", "--late-payment", "refund", "--payment-timeout", "1ms")
-    shop.orders["flo"] = shop.cluster.ctl_json("order", "place", "shop", "--user", "flo", "--line", "M")["id"]
+    shop.orders["flo"] = shop.cluster.ctl_json("order", "place", "shop", "--user", "flo", "--line", "M")["order_id"]
     shop.cluster.wait("the expiry", lambda: shop.status("flo") == "expired")
     detail = shop.pay("flo", amount=0).json["detail"]
     assert "setting is `refund`" in detail and "`accept_late`" in detail, detail

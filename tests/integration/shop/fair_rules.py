@@ -172,7 +172,7 @@ def test_old_checkout_does_not_bring_back_a_voucher():
 
 
 def buy(sale, user, sku):
-    order = ctl("order", "place", sale, "--user", user, "--line", sku)["id"]
+    order = ctl("order", "place", sale, "--user", user, "--line", sku)["order_id"]
     ctl("order", "pay", order)
     return order
 
@@ -181,11 +181,11 @@ def test_one_payment_is_one_paid_order():
     for sku in ("small", "large", "gold"):
         stock(sku, 50)
     open_sale("coats", "--offer", "small=100", "--offer", "large=100", "--offer", "gold=80000,max=40", "--units-per-user", "50")
-    order = ctl("order", "place", "coats", "--user", "cy", "--line", "large")["id"]
-    order = ctl("order", "replace", order, "--line", "small")["id"]
+    order = ctl("order", "place", "coats", "--user", "cy", "--line", "large")["order_id"]
+    order = ctl("order", "replace", order, "--line", "small")["order_id"]
     ctl("order", "pay", order)
     for change in (("--line", "large"), ("--line", "small"), ("--user", "dee")):
-        order = ctl("order", "exchange", order, *change)["id"]
+        order = ctl("order", "exchange", order, *change)["order_id"]
     counters = ("placed", "paid", "cancelled", "replaced", "exchanged")
     assert [ctl("sale", "get", "coats")[f"orders_{name}"] for name in counters] == [5, 4, 1, 1, 3]
     table = DEMO.ctl("sale", "get", "coats", "-o", "table").stdout
@@ -201,7 +201,7 @@ def test_audit_entry_has_the_waived_sum():
     for lines, amount, reason in ((["gold=40"], 3199900, "difference waived; for gold=40"),
                                   (["gold=39"], 3, "for gold=39"),  # its share of the 100 that were paid goes back
                                   (["gold=39", "large"], 100, "difference waived; for gold=39 large=1")):
-        order = ctl("order", "exchange", order, *(f"--line={line}" for line in lines), "--waive-difference")["id"]
+        order = ctl("order", "exchange", order, *(f"--line={line}" for line in lines), "--waive-difference")["order_id"]
         entry, = ctl("audit-log", "--limit", "1")
         assert (entry["amount"], entry["currency"], entry["reason"]) == (amount, "EUR", reason), entry
     wait("the entries reach PostgreSQL", lambda: rows(
@@ -222,7 +222,7 @@ def test_closed_order_in_postgresql():
     assert after_adoption(before, "changed_orders", "SELECT count(exchanges_closed) FROM holdfast.orders") == ["1", "0"]
     ctl("order", "refund", order, "--amount", "1")
     assert stored(order)
-    new = ctl("order", "exchange", order, "--user", "gil")["id"]
+    new = ctl("order", "exchange", order, "--user", "gil")["order_id"]
     assert stored(new)
     ctl("order", "set", new, "--exchanges", "open")
     assert not stored(new)

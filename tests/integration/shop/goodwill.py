@@ -28,7 +28,8 @@ class Shop:
             self.stage.put_sku(sku, 100)
         self.stage.put_sale("S", ["coat", "shirt"], closes_at=at(3600), strikes_max=1, payment_timeout_ms=1_800_000)
         cluster.ctl("sale", "put", "S", "--offer", "coat=10000", "--offer", "shirt=3000")
-        self.orders = {user: cluster.ctl_json("order", "place", "S", "--user", user, "--line", "coat", "--line", "shirt")["id"]
+        self.orders = {user: cluster.ctl_json("order", "place", "S", "--user", user, "--line", "coat",
+                                              "--line", "shirt")["order_id"]
                        for user in ("ann", "bob", "cy", "di", "timely", "short")}
         for user in ("ann", "bob", "cy", "di"):
             self.post(user, "pay", {"payment_id": user, "amount": 13000, "currency": "EUR"})

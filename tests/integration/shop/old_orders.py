@@ -223,7 +223,7 @@ class OldOrders(unittest.TestCase):
         listed = self.cluster.ctl_json("order", "list", "--all")
         self.assertEqual([o["order_id"] for o in listed], list(reversed(orders)))
         listed = self.cluster.ctl_json("order", "list", "--status", "paid", "--from", placed[10])
-        self.assertEqual([o["id"] for o in listed],
+        self.assertEqual([o["order_id"] for o in listed],
                          [o["order_id"] for o in newest_first if o["status"] == "paid" and o["created_at"] >= placed[10]])
 
         # A cursor stays good while orders come and change.

@@ -124,7 +124,7 @@ def test_details():
     assert got["reference"] == "R'1"
     assert http("GET", "/v1/orders?reference=R%271")["items"] == [got]
     assert http("GET", "/v1/orders?reference=cart%2F17%20%C3%BC")["items"] == []
-    assert [o["id"] for o in ctl("order", "list", "--reference", "R'1")] == [placed["order_id"]]
+    assert [o["order_id"] for o in ctl("order", "list", "--reference", "R'1")] == [placed["order_id"]]
     too_many = http("POST", path + "/cancel", {"lines": [{"sku": "shirt", "quantity": 2}]}, status=409)
     assert too_many["code"] == "CANCEL_TOO_LARGE" and "only 1 unit " in too_many["detail"], too_many
     audit()
@@ -159,7 +159,7 @@ def test_note():
     pasted = " \u202a+49 170 1\u202c\u00a0\r\n" + 120 * " "
     assert http("PATCH", f"/v1/orders/{first}", {"note": pasted})["note"] == "+49 170 1"
     assert http("PATCH", f"/v1/orders/{first}", {"note": "ring twice", "reference": "R-1"})["note"] == "ring twice"
-    assert ctl("order", "set", first, "--note", " it's for Oma\n")["id"] == first
+    assert ctl("order", "set", first, "--note", " it's for Oma\n")["order_id"] == first
     seen = ctl("order", "get", first)
     assert (seen["note"], seen["reference"]) == ("it's for Oma", "R-1"), seen
     assert "note" not in http("PATCH", f"/v1/orders/{first}", {"note": None})

@@ -36,7 +36,7 @@ def grow_old(days=100):
 
 
 def place(user, units=1, sale="spring"):
-    return ctl("order", "place", sale, "--user", user, "--line", f"red={units}")["id"]
+    return ctl("order", "place", sale, "--user", user, "--line", f"red={units}")["order_id"]
 
 
 def adopt(sequence):
@@ -299,7 +299,7 @@ class Retention(unittest.TestCase):
         self.assertNotEqual(DEMO.ctl("order", "get", part, status=None).returncode, OK)
         self.assertEqual(ctl("order", "get", twice)["status"], "paid")
         self.assertIn("can be read but not changed", ctl("order", "refund", twice, status=REFUSED))
-        listed = {o["id"] for o in ctl("order", "list", "--all")}
+        listed = {o["order_id"] for o in ctl("order", "list", "--all")}
         self.assertEqual(listed, set(DEMO.sql("SELECT holdfast.order_id_text(id) FROM holdfast.orders").split()))
         self.assertEqual(ctl("sale", "get", "autumn")["orders_placed"], 6)
         ctl("order", "refund", self.orders["bob"])  # in memory, and as old
@@ -347,7 +347,7 @@ class Retention(unittest.TestCase):
         for chain in chains:
             ctl("order", "pay", chain[0])
             for _ in range(2):
-                chain.append(ctl("order", "exchange", chain[-1], "--user", f"friend-of-{chain[-1]}")["id"])
+                chain.append(ctl("order", "exchange", chain[-1], "--user", f"friend-of-{chain[-1]}")["order_id"])
         self.grow_very_old()
         wait("the orders have left memory", lambda: self.prunable() >= 9, PATIENCE_S, 0.1)
         kept = [order for i, chain in enumerate(chains) for order in chain if order != chain[i]]

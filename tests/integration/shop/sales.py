@@ -153,7 +153,7 @@ def rehearsal():
     open_sale("dress", "--offer", "thing=5", "--rehearsal", "--orders-per-user", 9)
     assert "dress" not in [s["id"] for s in http("GET", "/v1/sales")[1]["items"]]
     assert http("GET", "/v1/sales/dress?consistency=strong")[1]["rehearsal"] is True
-    orders = [ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["id"] for _ in range(3)]
+    orders = [ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["order_id"] for _ in range(3)]
     cart = {"sale_id": "dress", "user_id": "ann", "lines": [{"sku": "thing", "quantity": 1}]}
     http("POST", "/v1/orders", cart, who="backend", key="cart-1", prefer="respond-async")
     assert http("GET", "/v1/order-requests/cart-1?wait=10", who="backend")[1]["state"] == "placed"
@@ -169,7 +169,7 @@ def rehearsal():
     change("dress", rehearsal=False)
     ctl("sale", "resume", "dress")
     assert ctl("sale", "get", "dress")["orders_placed"] == 0
-    real = ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["id"]
+    real = ctl("order", "place", "dress", "--user", "ann", "--line", "thing")["order_id"]
     assert "rehearsal" not in http("GET", f"/v1/orders/{real}?consistency=strong", who="backend")[1]
     status, again, _ = http("POST", "/v1/orders", {**cart, "user_id": "bob"}, who="backend", key="cart-1")
     assert status == 201, again  # the key is free, and the gateway does not go on telling of the rehearsal's order

@@ -27,7 +27,7 @@ class Shop:
         self.ctl("sku", "adjust", sku, f"+{units}")
 
     def sell(self, *lines: str) -> str:
-        order: str = self.ctl_json("order", "place", "shop", "--user", "ann", *(f"--line={line}" for line in lines))["id"]
+        order: str = self.ctl_json("order", "place", "shop", "--user", "ann", *(f"--line={line}" for line in lines))["order_id"]
         self.ctl("order", "pay", order)
         return order
 
@@ -96,16 +96,16 @@ def test_the_advice_allows_the_shipment(shop: Shop) -> None:
 def test_what_is_left_to_ship(shop: Shop) -> None:
     shop.receive("hat", 9)
     partial, whole = shop.sell("hat=3"), shop.sell("hat")
-    unpaid = shop.ctl_json("order", "place", "shop", "--user", "bob", "--line", "hat")["id"]
+    unpaid = shop.ctl_json("order", "place", "shop", "--user", "bob", "--line", "hat")["order_id"]
     shop.ctl("order", "ship", partial, "--line", "hat=2")
     shop.ctl("order", "ship", whole)
     assert shop.ctl("order", "get", partial).stdout.split()[-2:] == ["SHIPPED", "hat=2"]
     for credential in ((), shop.warehouse):
         listed = shop.ctl_json("order", "list", "--sku", "hat", *credential)
-        assert [order["id"] for order in listed] == [unpaid, whole, partial], listed
+        assert [order["order_id"] for order in listed] == [unpaid, whole, partial], listed
         row = shop.ctl("order", "list", "--sku", "hat", "--unshipped", "-o", "plain", *credential).stdout.split()
         assert (row[0], row[-2:]) == (partial, ["hat=3", "hat=2"]), row
-    assert not {"user", "amount"} & set(listed[0]) and "unit_price" not in listed[0]["lines"][0], listed
+    assert not {"user_id", "amount"} & set(listed[0]) and "unit_price" not in listed[0]["lines"][0], listed
     shop.ctl("order", "list", "--sku", "hat", "--user", "bob", *shop.warehouse, status=REFUSED, says="not allowed")
 
 

@@ -30,7 +30,8 @@ class Shop:
         self.ctl("sku", "put", "kit", "--part", "mug", "--part", "lid=2")
 
     def place(self, *lines: str, sale: str = "shop") -> str:
-        return str(self.ctl_json("order", "place", sale, "--user", next(BUYERS), *(f"--line={line}" for line in lines))["id"])
+        placed = self.ctl_json("order", "place", sale, "--user", next(BUYERS), *(f"--line={line}" for line in lines))
+        return str(placed["order_id"])
 
     def sell(self, *lines: str, sale: str = "shop") -> str:
         order = self.place(*lines, sale=sale)
@@ -65,7 +66,7 @@ def test_which_orders_count() -> None:
         shop.sell("mug", sale="drop")
         shop.sell("kit=2")
         refunded, exchanged, changed = shop.sell("mug=8"), shop.sell("mug=16"), shop.sell("mug=32")
-        changed = shop.ctl_json("order", "exchange", changed, "--line", "lid=32")["id"]
+        changed = shop.ctl_json("order", "exchange", changed, "--line", "lid=32")["order_id"]
         paid_later = shop.place("mug=64")
         shop.place("mug=128")
         before = shop.now()

@@ -111,7 +111,7 @@ def test_guide(shop):
     for sku in ("tea", "teapot"):
         expect(shop.get(f"/v1/skus/{sku}"), available=5)
     assert shop.eligible("launch") >= {"carol", "dan", "erin", "frank"}
-    ids = {o["id"] for o in orders.values()}
+    ids = {o["order_id"] for o in orders.values()}
     log = [(e["action"], e["person"], e["credential"]) for e in reversed(shop.ctl("audit-log", "--all")) if e["subject"] in ids]
     actions = ("order.cancel", "order.extend", "order.refund")
     assert log == [(action, "shop", "shop/one") for action in actions], log

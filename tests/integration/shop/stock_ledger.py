@@ -28,7 +28,7 @@ def change_stock():
     ctl("sku", "adjust", "mug", 20, "--reason", "delivery")
     open_sale("s", "--offer", "mug=900,max=9")
     order = ctl("order", "place", "s", "--user", "ann", "--line", "mug=6")
-    ctl("order", "pay", order["id"])
+    ctl("order", "pay", order["order_id"])
     ctl("order", "place", "s", "--user", "bob", "--line", "mug=3", "--reference", "cart 7")
     # 30 units, 6 sold, 3 reserved. 4 of those sold have left; one is missing.
     counted = ctl("sku", "count", "mug", 25, "--unshipped", 2, "--reason", "shelf 3")
@@ -70,15 +70,14 @@ def read_ledger():
 
 def write_off():
     """Units that orders hold are gone: who is hit, and how the gap is closed."""
-    order = {o["user"]: o["id"] for o in ctl("order", "list")}
-    ctl("order", "pay", ctl("order", "place", "s", "--user", "cid", "--line", "mug=4")["id"])  # 16 are free now
+    order = {o["user_id"]: o["order_id"] for o in ctl("order", "list")}
+    ctl("order", "pay", ctl("order", "place", "s", "--user", "cid", "--line", "mug=4")["order_id"])  # 16 are free now
     assert http("/v1/skus/mug/missing") == (200, {"items": []})
     status, done = http("/v1/skus/mug/write-off", {"units": 24, "reason": "pallet"}, "w1")
     assert (status, done["missing"], done["more_orders"]) == (201, 8, False), done
     hit = [(o["user_id"], o["status"], o["units"], o["missing"]) for o in done["orders"]]
     assert hit == [("bob", "pending_payment", 3, 3), ("cid", "paid", 4, 4), ("ann", "paid", 6, 1)], hit
     assert [o.get("reference") for o in done["orders"]] == ["cart 7", None, None], done
-    assert [o["order_id"] for o in done["orders"]] == [o["id"] for o in done["orders"]], done
     first = ctl("sku", "missing", "mug")[0]
     assert (first["order_id"], first["reference"]) == (order["bob"], "cart 7"), first
     assert http("/v1/skus/mug/write-off", {"units": 24, "reason": "pallet"}, "w1")[1]["missing"] == 8  # once

@@ -151,7 +151,7 @@ def follow_guides(folder):
 
     paid, = ctl("order", "list", "--sale", "mug-sale", "--user", "bob")
     assert ctl("sku", "get", "mug")["available"] == 0
-    follow_guide("support.md", folder, paid["id"])
+    follow_guide("support.md", folder, paid["order_id"])
     assert ctl("sku", "get", "mug")["available"] == 1
 
     for guide in ("token-claims.md", "waiting-line.md"):

@@ -62,7 +62,7 @@ def sell(c: Cluster) -> None:
     c.ctl("sku", "put", "A")
     c.ctl("sku", "adjust", "A", "+1")
     c.ctl("sale", "put", "S", "--catalogue", "--currency", "EUR")
-    c.ctl("order", "pay", c.ctl_json("order", "place", "S", "--user", "ann", "--line", "A")["id"])
+    c.ctl("order", "pay", c.ctl_json("order", "place", "S", "--user", "ann", "--line", "A")["order_id"])
 
 
 def test_without_a_schema(server: PrivatePostgres) -> None:

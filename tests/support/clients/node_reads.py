@@ -85,7 +85,7 @@ class Shop:
     def reserve(self, *lines: str) -> str:
         self.buyers += 1
         options = [f"--line={line}" for line in lines]
-        order: str = self.cluster.ctl_json("order", "place", "shop", "--user", f"buyer{self.buyers}", *options)["id"]
+        order: str = self.cluster.ctl_json("order", "place", "shop", "--user", f"buyer{self.buyers}", *options)["order_id"]
         return order
 
     def sell(self, *lines: str) -> str:
