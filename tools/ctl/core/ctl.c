@@ -346,12 +346,6 @@ json_t *ctl_json_u64(uint64_t n)
     return json_integer((json_int_t)n);
 }
 
-json_t *ctl_json_alias(json_t *record, const char *name, const char *former)
-{
-    json_object_set(record, name, json_object_get(record, former));
-    return record;
-}
-
 json_t *ctl_json_order(uint64_t id)
 {
     char text[ORDER_ID_TEXT_SIZE];

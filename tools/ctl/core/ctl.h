@@ -257,8 +257,6 @@ json_t *ctl_text_or_null(const char *text); /* null for "" and NULL */
 void ctl_put_decimals(json_t *record, const char *currency);
 /* Adds amount, currency and currency_decimals of a payment or refund. An amount that nobody can read is none. */
 void ctl_put_money(json_t *record, int64_t amount, const char *currency);
-/* A field has two names: that of the HTTP API, and the one that it had here before. */
-json_t *ctl_json_alias(json_t *record, const char *name, const char *former);
 
 /* ---- handlers, one file a resource ---- */
 

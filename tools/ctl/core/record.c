@@ -50,20 +50,6 @@ json_t *ctl_record_value(const struct record_field *f, const void *message)
     CHECK_UNREACHABLE();
 }
 
-static void put_former_name(json_t *record, const struct record *r, const struct record_field *f)
-{
-    static const char *const former[][2] = {
-        {"sale_id", "sale"}, {"user_id", "user"}, {"fencing_token", "token"}};
-    if (f == r->fields && strcmp(f->json, "order_id") == 0) {
-        ctl_json_alias(record, "id", f->json);
-    }
-    for (size_t i = 0; i < ARRAY_COUNT(former); i++) {
-        if (strcmp(f->json, former[i][0]) == 0) {
-            ctl_json_alias(record, former[i][1], f->json);
-        }
-    }
-}
-
 /* Who did it, and to what, in one text each: for tables. */
 static void put_summary(json_t *record, const Holdfast__AuditEntry *e)
 {
@@ -116,7 +102,6 @@ json_t *ctl_record(const struct record *r, const void *message)
             continue;
         }
         json_object_set_new(record, f->json, ctl_record_value(f, message));
-        put_former_name(record, r, f);
         if ((f->how & SHOW_KINDS) == SHOW_CURRENCY) {
             ctl_put_decimals(record, json_string_value(json_object_get(record, f->json)));
         }

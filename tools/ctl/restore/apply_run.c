@@ -183,7 +183,8 @@ static enum apply_outcome run_step(const struct run *r, const json_t *step)
                             ctl_text_or_null(losses_text(response, "code")));
         add_message(r, text_cstring(&errors));
     } else if (created[0] != '\0' &&
-               !apply_journal_put(r->journal, created, json_string(losses_text(response, "id")))) {
+               !apply_journal_put(r->journal, created,
+                                  json_string(losses_text(response, "order_id")))) {
         outcome = APPLY_UNKNOWN;
     }
     json_decref(response);

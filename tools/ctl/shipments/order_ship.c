@@ -10,8 +10,8 @@
 #include "tools/ctl/shipments/shipment_import.h"
 #include "tools/ctl/shop/item_options.h"
 
-#define SHIP_COLUMNS   "id=ORDER, status, shipped_now, remaining, log_index, replayed"
-#define UNSHIP_COLUMNS "id=ORDER, status, unshipped_now, remaining, log_index, replayed"
+#define SHIP_COLUMNS   "order_id=ORDER, status, shipped_now, remaining, log_index, replayed"
+#define UNSHIP_COLUMNS "order_id=ORDER, status, unshipped_now, remaining, log_index, replayed"
 
 /* A warehouse credential cannot get an order, but it can list orders in their redacted form. The cursor says below which
  * ID the list begins: server/group/reads/order_list.c. */
@@ -104,11 +104,10 @@ static enum ctl_exit submit_shipment(struct ctl *ctl, enum command_kind kind)
     }
     bool ships = kind == COMMAND_ORDER_SHIP;
     json_t *record =
-        json_pack("{s:o, s:I, s:I}", "id", ctl_json_order(reply.order),
+        json_pack("{s:o, s:I, s:I}", "order_id", ctl_json_order(reply.order),
                   ships ? "shipped_now" : "unshipped_now", (json_int_t)reply.moved_units,
                   "remaining", (json_int_t)reply.unshipped_units);
-    ctl_print_reply(ctl, ships ? SHIP_COLUMNS : UNSHIP_COLUMNS,
-                    ctl_json_alias(record, "order_id", "id"), &reply);
+    ctl_print_reply(ctl, ships ? SHIP_COLUMNS : UNSHIP_COLUMNS, record, &reply);
     return CTL_OK;
 }
 

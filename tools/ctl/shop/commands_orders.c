@@ -5,14 +5,14 @@
 #include "tools/ctl/shipments/order_ship.h"
 
 #define ORDER_COLUMNS                                                                              \
-    "id=ORDER, sale, user, status, amount:money, currency, lines:ordered, created_at=CREATED, "    \
-    "pay_by, "                                                                                     \
+    "order_id=ORDER, sale_id=SALE, user_id=USER, status, amount:money, currency, "                 \
+    "lines:ordered, created_at=CREATED, pay_by, "                                                  \
     "version, reference, refunded_amount:money=REFUNDED"
 #define TOTAL_COLUMNS ", goods_amount:money=GOODS, extras:list, payment_pending, paid_with"
 #define HELD_COLUMN   ", lines:held=HOLDS"
 /* Lists have no room for them. */
 #define TEXT_COLUMN(ID, name, size_max, format, by_buyers) ", " #name
-#define LEASE_COLUMNS                                      "name=LEASE, owner, token, expires_at=EXPIRES"
+#define LEASE_COLUMNS                                      "name=LEASE, owner, fencing_token=TOKEN, expires_at=EXPIRES"
 
 /* A row of a table in a macro would be taken for a block of statements. */
 /* clang-format off */
@@ -386,7 +386,7 @@ static const struct ctl_command rows[] = {
      "Lists the users who are on the denylist or have strikes. A strike is an order that\n"
      "expired unpaid.",
      "holdfastctl denylist list\n",
-     OPTIONS(LIST_OPTIONS), READS(LIST_DENIALS, "user, denied, until, strikes, reason")},
+     OPTIONS(LIST_OPTIONS), READS(LIST_DENIALS, "user_id=USER, denied, until, strikes, reason")},
 };
 /* clang-format on */
 const struct ctl_table ctl_orders_commands = {rows, ARRAY_COUNT(rows)};

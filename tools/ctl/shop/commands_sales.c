@@ -44,7 +44,8 @@ static const char page_columns[] =
     "accent, home_url, help_url, returns_url, "
     "terms_url, privacy_url, imprint_url, price_note, language, robots";
 
-#define ELIGIBILITY_COLUMNS "sale, user, granted, granted_at=SINCE, orders, units, use_by"
+#define ELIGIBILITY_COLUMNS                                                                        \
+    "sale_id=SALE, user_id=USER, granted, granted_at=SINCE, orders, units, use_by"
 #define ENTRY_COLUMNS                                                                              \
     "user_id=USER, state, sku, quantity, people_ahead, units_ahead, entered_at=SINCE, "            \
     "order_id=ORDER, entry_id=ENTRY"

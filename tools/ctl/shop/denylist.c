@@ -18,10 +18,9 @@ static enum ctl_exit change(struct ctl *ctl, struct command *command, const char
         ctl_say("--until is in the past: nothing was changed");
         ctl_hint("--until +1h, or omit --until to block the user permanently");
     } else if (rv == CTL_OK) {
-        ctl_print_reply(ctl, "user, denied, until, existed=EXISTED BEFORE, log_index",
-                        json_pack("{s:s, s:s, s:b, s:o}", "user", user, "user_id", user, "denied",
-                                  (int)denied, "until",
-                                  denied ? ctl_json_time(reply.expires_ms) : json_null()),
+        ctl_print_reply(ctl, "user_id=USER, denied, until, existed=EXISTED BEFORE, log_index",
+                        json_pack("{s:s, s:b, s:o}", "user_id", user, "denied", (int)denied,
+                                  "until", denied ? ctl_json_time(reply.expires_ms) : json_null()),
                         &reply);
     }
     return rv;

@@ -12,12 +12,12 @@ static enum ctl_exit change(struct ctl *ctl, struct command *command)
     command->eligibility.user = str_from(user);
     enum ctl_exit rv = ctl_submit(ctl, command, &reply);
     if (rv == CTL_OK) {
-        json_t *record =
-            json_pack("{s:s, s:s, s:s, s:s, s:b, s:o}", "sale", sale, "sale_id", sale, "user", user,
-                      "user_id", user, "granted", command->kind == COMMAND_ELIGIBILITY_GRANT,
-                      "use_by", ctl_json_time(reply.expires_ms));
-        ctl_print_reply(ctl, "sale, user, granted, existed=EXISTED BEFORE, log_index, use_by",
-                        record, &reply);
+        json_t *record = json_pack("{s:s, s:s, s:b, s:o}", "sale_id", sale, "user_id", user,
+                                   "granted", command->kind == COMMAND_ELIGIBILITY_GRANT, "use_by",
+                                   ctl_json_time(reply.expires_ms));
+        ctl_print_reply(
+            ctl, "sale_id=SALE, user_id=USER, granted, existed=EXISTED BEFORE, log_index, use_by",
+            record, &reply);
         sinks_warn_if_address(ctl, user);
     }
     return rv;

@@ -16,12 +16,11 @@ static enum ctl_exit change(struct ctl *ctl, enum command_kind kind)
     }
     bool held = kind != COMMAND_LEASE_RELEASE;
     json_t *record = json_pack("{s:s, s:s, s:o, s:o, s:b, s:o}", "name", ctl_text(ctl, "LEASE"),
-                               "owner", ctl_text(ctl, "owner"), "token",
+                               "owner", ctl_text(ctl, "owner"), "fencing_token",
                                ctl_json_u64(held ? reply.token : command.lease.token), "expires_at",
                                held ? ctl_json_time(reply.expires_ms) : json_null(), "held",
                                (int)held, "log_index", ctl_json_u64(reply.index));
-    ctl_print(ctl, ctl->arguments.command->columns,
-              ctl_json_alias(record, "fencing_token", "token"));
+    ctl_print(ctl, ctl->arguments.command->columns, record);
     return CTL_OK;
 }
 

@@ -17,12 +17,12 @@
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/shop/item_options.h"
 
-#define CHANGED "id=ORDER, status, amount:money, currency, pay_by, log_index, replayed"
+#define CHANGED "order_id=ORDER, status, amount:money, currency, pay_by, log_index, replayed"
 
 /* What a reply does not say by itself. */
 static json_t *record_of_reply(const struct reply *r)
 {
-    return ctl_json_alias(json_pack("{s:o}", "id", ctl_json_order(r->order)), "order_id", "id");
+    return json_pack("{s:o}", "order_id", ctl_json_order(r->order));
 }
 
 static void say_checkout_refunds(enum refunder refunder, const char *money)
@@ -70,10 +70,11 @@ static void print_refund(struct ctl *ctl, const struct reply *r)
     json_object_set_new(record, "refunded_now", json_integer(r->amount));
     json_object_set_new(record, "refunded_amount", json_integer(r->refunded_amount));
     report_deduction(record, r);
-    ctl_print_reply(ctl,
-                    "id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
-                    "refunded_amount:money=TOTAL REFUNDED",
-                    record, r);
+    ctl_print_reply(
+        ctl,
+        "order_id=ORDER, status, refunded_now:money, currency, pay_by, log_index, replayed, "
+        "refunded_amount:money=TOTAL REFUNDED",
+        record, r);
     if (r->amount > 0 && !is_manual(ctl_text(ctl, "reason"))) {
         char money[MONEY_TEXT_SIZE], currency[CURRENCY_SIZE + 1] = "";
         memcpy(currency, r->currency, CURRENCY_SIZE);

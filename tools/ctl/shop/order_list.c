@@ -5,7 +5,8 @@
 #include "base/check.h"
 #include "tools/ctl/core/ctl.h"
 
-#define REDACTED_COLUMNS "id=ORDER, status, lines:ordered, created_at=CREATED, lines:held=HOLDS"
+#define REDACTED_COLUMNS                                                                           \
+    "order_id=ORDER, status, lines:ordered, created_at=CREATED, lines:held=HOLDS"
 
 /* --status: each once, however often it is given. */
 static void read_statuses(const struct ctl_value *given, Holdfast__List *list)
@@ -24,8 +25,7 @@ static void read_statuses(const struct ctl_value *given, Holdfast__List *list)
 /* A hidden amount must not appear as 0. */
 static json_t *make_redacted_record(const void *message)
 {
-    static const char *const shown[] = {"order_id", "id",         "status",
-                                        "version",  "created_at", "lines"};
+    static const char *const shown[] = {"order_id", "status", "version", "created_at", "lines"};
     json_t *order = ctl_record(&record_order, message);
     json_t *record = json_object();
     for (size_t i = 0; i < ARRAY_COUNT(shown); i++) {
