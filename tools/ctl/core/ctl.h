@@ -116,8 +116,6 @@ struct str ctl_name_attempt(struct ctl *ctl, int number, char key[static KEY_SIZ
 /* Others were faster CTL_ATTEMPTS_MAX times. what: "sale". */
 void ctl_say_changing(const char *what);
 
-/* The same as ctl_open. */
-enum ctl_exit ctl_find_author(struct ctl *ctl);
 /* Who runs this program; behind sudo, who did before. */
 const char *ctl_user(void);
 /* After a change of a SKU: its units as the reply has them. more: an object whose members are printed with

@@ -342,11 +342,6 @@ const char *ctl_user(void)
     return str_is_name(str_from(name), BY_SIZE_MAX) ? name : number;
 }
 
-enum ctl_exit ctl_find_author(struct ctl *ctl)
-{
-    return ctl_open(ctl);
-}
-
 enum ctl_exit ctl_submit(struct ctl *ctl, struct command *command, struct reply *reply)
 {
     return ctl_submit_unless(ctl, command, reply, RESULT_OK);

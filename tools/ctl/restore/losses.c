@@ -338,7 +338,7 @@ struct command *losses_begin_command(const struct losses *l, struct losses_comma
 enum ctl_exit losses_submit_together(struct losses *l, struct losses_command *commands,
                                      size_t count)
 {
-    enum ctl_exit rv = ctl_find_author(l->ctl);
+    enum ctl_exit rv = ctl_open(l->ctl);
     struct window_item *items = check_calloc(count, sizeof items[0]);
     for (size_t i = 0; rv == CTL_OK && !l->dry && i < count; i++) {
         struct command *c = &commands[i].command;
