@@ -15,7 +15,7 @@ import sys
 
 import harness
 import own_network
-from holdfastctl import REFUSED
+from holdfastctl import REFUSED, UNREACHABLE
 from private_pg import PrivatePostgres, program, psql
 from recording import HERE, RecordedCluster, Recording
 from shop_figures import MANY, read_figures
@@ -243,6 +243,8 @@ def test_interrupted_import(recording, server):
         with c:
             c.wait("the import", lambda: psql(c.url, "SELECT 1 FROM pg_locks WHERE NOT granted AND mode = 'AccessShareLock'"))
             assert {withheld for _, withheld in all_figures().values()} == {0}
+            for count in (("count", "mug", 20), ("count", "mug", "--on-hand", 20), ("import", "-")):
+                c.ctl("sku", *count, "--timeout", "2s", stdin="sku,stock\nmug,20\n", status=UNREACHABLE, says="has not yet read")
             c.node(1).kill()
             c.node(1).start()
             c.wait_ready()
