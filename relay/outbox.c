@@ -18,8 +18,8 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/text.h"
+#include "proto/schema_version.h"
 #include "storage/postgres/connection/connect.h"
-#include "storage/postgres/schema/schema_version.h"
 
 #define TYPE_SIZE_MAX 64
 #define STAY_MS       3000 /* silence of ours that PostgreSQL takes for granted: see SETTINGS */

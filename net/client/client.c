@@ -165,8 +165,9 @@ static void refuse_outdated(struct client *c, struct client_node *n,
                             const Holdfast__NodeStatusResult *s)
 {
     static struct log_repeat repeat;
-    char why[CLUSTER_OUTDATED_SIZE];
-    if (!cluster_node_is_outdated(s, why)) {
+    static_assert(sizeof n->trouble >= CLUSTER_OUTDATED_SIZE);
+    n->trouble[0] = '\0';
+    if (!cluster_node_is_outdated(s, n->trouble)) {
         return;
     }
     n->unverified = true;
@@ -174,7 +175,7 @@ static void refuse_outdated(struct client *c, struct client_node *n,
         c->leader = NULL;
     }
     if (!c->silent) {
-        log_repeated(&repeat, LOG_LEVEL_ERROR, "%s", why);
+        log_repeated(&repeat, LOG_LEVEL_ERROR, "%s", n->trouble);
     }
 }
 

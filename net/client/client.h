@@ -56,7 +56,7 @@
 
 #define CLIENT_NODES_MAX          16
 #define CLIENT_ADDRESS_SIZE       64 /* of "host:port" with its NUL */
-#define CLIENT_TROUBLE_SIZE       128
+#define CLIENT_TROUBLE_SIZE       160
 #define CLIENT_POLL_MS            250
 #define CLIENT_POLL_FAST_MS       15
 #define CLIENT_SILENCE_MS         2500 /* a leader that is silent so long is none for probes */
@@ -232,8 +232,9 @@ struct client_node_info {
     uint64_t id; /* 0: never connected */
     char address[CLIENT_ADDRESS_SIZE];
     bool connected;
-    char trouble[CLIENT_TROUBLE_SIZE]; /* why it is not; "" while nothing is known */
-    uint64_t term, applied_index;      /* as it last said */
+    char trouble
+        [CLIENT_TROUBLE_SIZE]; /* why it is not, or why it is outdated; "" while nothing is known */
+    uint64_t term, applied_index; /* as it last said */
     int64_t time_ms;
     bool ready;
     uint32_t startup_phase; /* as in NodeStatusResult */

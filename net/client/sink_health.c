@@ -39,11 +39,7 @@ bool sink_is_checkout(const char *name, const char *url)
     return strcmp(name, SINK_CHECKOUT_NAME) == 0 && sink_has_checkout_path(url);
 }
 
-enum sink_receiver sink_receiver_of(const Holdfast__Sink *s)
+bool sink_feeds_checkout(const Holdfast__Sink *s)
 {
-    if (strcmp(s->receiver, "checkout") == 0) {
-        return SINK_RECEIVER_CHECKOUT;
-    }
-    bool has_name = strcmp(s->kind, "webhook") == 0 && strcmp(s->name, SINK_CHECKOUT_NAME) == 0;
-    return has_name && s->receiver[0] == '\0' ? SINK_RECEIVER_UNKNOWN : SINK_RECEIVER_OTHER;
+    return strcmp(s->receiver, "checkout") == 0;
 }

@@ -14,13 +14,7 @@ bool sink_has_checkout_path(const char *url);
  * of its own. Nodes cannot read URLs, so holdfast.sink_status() applies the same rule for them. */
 bool sink_is_checkout(const char *name, const char *url);
 
-enum sink_receiver {
-    SINK_RECEIVER_OTHER,
-    SINK_RECEIVER_CHECKOUT,
-    SINK_RECEIVER_UNKNOWN, /* it has the name, and the node or the schema is too old to say more */
-};
-
-enum sink_receiver sink_receiver_of(const Holdfast__Sink *s);
+bool sink_feeds_checkout(const Holdfast__Sink *s);
 
 struct sink_health {
     const char *state;   /* "delivering", "refusing", "behind", "away" or "disabled" */

@@ -1,6 +1,6 @@
 /* gateway_report: the configuration that a gateway runs with, as it tells every node.
  *
- * The report travels in a status request, whose unknown fields older nodes ignore. A node keeps it only as long as the
+ * The report travels in a status request. A node keeps it only as long as the
  * link (server/session/reports.h), and holdfastctl compares the reports (tools/ctl/cluster/differences.c). */
 #ifndef PROTO_GATEWAY_REPORT_H
 #define PROTO_GATEWAY_REPORT_H

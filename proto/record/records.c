@@ -192,7 +192,7 @@ int64_t record_goods_amount(const Holdfast__Order *o)
     return (int64_t)amount;
 }
 
-/* Derived, so that it is also right for an order that a node of an earlier release has sent. */
+/* It is derived, and not sent. */
 static int64_t goods_amount(const void *message)
 {
     return record_goods_amount(message);

@@ -13,7 +13,7 @@
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/command/command.h"
-#include "storage/postgres/schema/schema_version.h"
+#include "proto/schema_version.h"
 #include "storage/postgres/writer/persister_pace.h"
 
 #define CONNECT_BACKOFF_MIN_MS 100

@@ -8,9 +8,7 @@
  *   treats it like any follower that is behind.
  * - `state new` is durable before the first entry, so a crash in between leads back to waiting.
  *
- * PostgreSQL is not asked, because a node may have none. Nodes of releases without this rule
- * begin immediately with --new-cluster, and refuse a directory in `state waiting` or `state
- * told`, which is empty and can be removed.
+ * PostgreSQL is not asked, because a node may have none.
  *
  * If one node founded the cluster and added the others, every cluster would begin with a single
  * copy of its data. */
@@ -102,8 +100,7 @@ void founding_read_status(struct founding_peer *p, const Holdfast__NodeStatusRes
     p->knows_us = find_member(s, o->id) != NULL;
     p->term = s->term;
     p->difference[0] = '\0';
-    /* A blank node of an earlier release names nobody. */
-    if (s->n_members > 0 && (p->state == FOUNDING_BLANK || p->state == FOUNDING_BEGUN)) {
+    if (p->state == FOUNDING_BLANK || p->state == FOUNDING_BEGUN) {
         compare_lists(p, s, o);
     }
 }

@@ -9,7 +9,6 @@
 #include "proto/command/batch.h"
 #include "server/group/checkpoint_driver.h"
 #include "server/start/replay_internal.h"
-#include "storage/postgres/schema/schema_look.h"
 
 uint64_t replay_snapshot_index(const struct snapshot_header *header)
 {
@@ -100,11 +99,6 @@ bool replay_is_on_hold(const struct replay *r)
 uint32_t replay_database_shards(const struct replay *r)
 {
     return engine_has_database(r->engine) ? engine_shards(r->engine) : 0;
-}
-
-uint32_t replay_schema_needed(const struct replay *r)
-{
-    return schema_needed((uint32_t)engine_format(replay_engine(r)));
 }
 
 /* ---- applying entries ---- */

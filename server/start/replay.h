@@ -58,8 +58,6 @@ int64_t replay_time_ms(const struct replay *r); /* cluster time */
 bool replay_is_on_hold(const struct replay *r);
 /* The number of shards in PostgreSQL. 0: the cluster was told that it has no database. */
 uint32_t replay_database_shards(const struct replay *r);
-/* The last migration that a database needs for the data format in force. */
-uint32_t replay_schema_needed(const struct replay *r);
 /* Writes the state as a snapshot file, and returns its header. No step and no second save may follow.
  * An existing file is refused, unless it holds exactly this state. Returns 0 or -1. */
 int replay_save(struct replay *r, const char *path, struct snapshot_header *header,

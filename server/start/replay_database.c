@@ -56,8 +56,7 @@ static bool can_supply_events(const struct engine *e, const struct replay_databa
 static bool can_supply_audit_entries(const struct engine *e, const struct replay_database *database)
 {
     struct audit_view first;
-    return !database->has_audit_log ||
-           engine_read_audit_log_after(e, database->audit_id, &first, 1) == 0 ||
+    return engine_read_audit_log_after(e, database->audit_id, &first, 1) == 0 ||
            first.number <= database->audit_number + 1;
 }
 
@@ -198,8 +197,7 @@ static int copy_audit_entries(struct roll *roll, size_t backlog)
 {
     const struct engine *e = replay_engine(roll->replay);
     uint64_t deadline_ms = 0;
-    while (roll->audit != NULL &&
-           engine_read_audit_log_after(e, roll->audit_id, roll->entries, backlog) == backlog) {
+    while (engine_read_audit_log_after(e, roll->audit_id, roll->entries, backlog) == backlog) {
         uint64_t now_ms = clock_monotonic_ms();
         uint64_t newest;
         deadline_ms = deadline_ms == 0 ? now_ms + AUDIT_TIMEOUT_MS : deadline_ms;
@@ -288,9 +286,7 @@ int replay_database_run(const struct backup_folder *folder, uint64_t index,
     roll->database = database;
     roll->error = error;
     roll->audit_id = database->audit_id;
-    if (database->has_audit_log) {
-        roll->audit = audit_writer_create(database->servers->items[0].url, folder->cluster_id);
-    }
+    roll->audit = audit_writer_create(database->servers->items[0].url, folder->cluster_id);
     roll->draws =
         draw_writer_create(database->servers->items[0].url, folder->cluster_id, NULL, NULL);
     CHECK(uv_loop_init(&roll->loop) == 0);

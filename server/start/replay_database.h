@@ -20,8 +20,7 @@ struct replay_database {
     uint64_t watermarks[SHARDS_MAX];
     uint8_t server_of[SHARDS_MAX];
     uint64_t term;                   /* the highest in any watermark */
-    bool has_audit_log;              /* on the first server */
-    uint64_t audit_id, audit_number; /* of its newest entry */
+    uint64_t audit_id, audit_number; /* of the audit log's newest entry */
 };
 
 /* Writes all events and audit entries up to a log index. The watermark of a shard without new

@@ -85,6 +85,7 @@ struct snapshot_contents {
     uint64_t skus, sales, users, orders, orders_pending, leases, denials, idempotency_keys;
     uint64_t events_pending; /* not in PostgreSQL when it was saved, as far as the cluster knew */
     uint64_t last_event;     /* sequence; 0: there was none */
+    uint64_t format;
     uint32_t shards;
     uint64_t acked[SHARDS_MAX]; /* of each shard: what PostgreSQL was known to have */
 };

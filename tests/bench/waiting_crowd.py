@@ -8,7 +8,7 @@ import random
 import time
 from typing import Any
 
-from clients.sale_tab import BROWSER, Request
+from clients.sale_tab import BROWSER, Request, Tab
 from clients.waiting_shop import DRAW, DROP, FAR_BACK, LINE, SALES, WaitingShop
 from gateway_harness import Answer
 
@@ -132,7 +132,7 @@ class Person:
         self.crowd, self.role, self.random = crowd, role, random.Random(f"{role}-{number}").random
         link = crowd.shop.link(SALE_OF[role], "" if role == "visitor" else f"{role}-{number}",
                                SHOP_ORIGIN if role == "embedded" else "")
-        self.tab = crowd.shop.tab_class(link, self.send, lambda: time.time() * 1000, self.random)
+        self.tab = Tab(link, self.send, lambda: time.time() * 1000, self.random)
         self.counts: collections.Counter[tuple[str, str, str]] = collections.Counter()
         self.due_s = crowd.start_s + self.random() * crowd.plan.arrivals
 

@@ -351,12 +351,12 @@ def come_back(buyer, *states):
         time.sleep(0.3)
 
 
-def run(names, sign_in=False, holdfastd=None):
+def run(names, sign_in=False):
     """Runs the tests among a module's names, or those that the command line has behind BUILD, on one cluster.
 
-    sign_in: the gateway has a sign-in-url. holdfastd: another program for the nodes.
+    sign_in: the gateway has a sign-in-url.
     """
-    cluster = Cluster(harness.build(), holdfastd=holdfastd)
+    cluster = Cluster(harness.build())
     shop = Shop(cluster.stage)
     cluster.stage.options = shop.options + (["--sign-in-url", f"{shop.url}/sign-in?sale={{sale}}"] if sign_in else [])
     with cluster, browsers, browser() as driver:

@@ -22,7 +22,7 @@ static void write_sink(struct json_writer *w, const Holdfast__Sink *s)
     json_put(w, "events_refused", uint, s->retry);
     json_put(w, "events_waiting", uint, s->waiting);
     json_put(w, "events_dead", uint, s->dead);
-    json_put(w, "checkout_service", bool, sink_receiver_of(s) == SINK_RECEIVER_CHECKOUT);
+    json_put(w, "checkout_service", bool, sink_feeds_checkout(s));
     json_object_end(w);
 }
 

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "proto/schema_version.h"
 #include "storage/postgres/connection/persister_lane.h"
-#include "storage/postgres/schema/schema_version.h"
 
 /* Each address has CONNECT_TIMEOUT_MS. This limit also covers name resolution and the query. */
 #define TIMEOUT_MS 20000

@@ -15,10 +15,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "proto/schema_version.h"
 #include "storage/postgres/connection/connect.h"
 #include "storage/postgres/reader/archive_history.h"
 #include "storage/postgres/reader/archive_rows.h"
-#include "storage/postgres/schema/schema_version.h"
 
 #define BACKOFF_MIN_MS 100
 #define BACKOFF_MAX_MS 1000

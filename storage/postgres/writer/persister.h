@@ -15,7 +15,7 @@
  * the next persister_lead. A row that PostgreSQL refuses for good (schema drift): error, retried,
  * shown in status; never skipped. A database that lacks events that only it had (restored, replaced), or has
  * other events than the engine under their numbers (it belonged to a cluster that went on from another
- * backup), or is not migrated (schema_version.h): error, retried, nothing is written.
+ * backup), or is not migrated (proto/schema_version.h): error, retried, nothing is written.
  *
  * Threads: every function is for the loop's thread, every callback comes there. */
 #ifndef STORAGE_PERSISTER_H

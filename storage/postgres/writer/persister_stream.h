@@ -11,8 +11,8 @@
 #define STORAGE_PERSISTER_STREAM_H
 
 #include "proto/node/arena.h"
+#include "proto/schema_version.h"
 #include "storage/postgres/connection/persister_lane.h"
-#include "storage/postgres/schema/schema_version.h"
 #include "storage/postgres/writer/persister_worker.h"
 
 enum stream_state { STREAM_IDLE, STREAM_STARTING, STREAM_OPEN, STREAM_FAILED };

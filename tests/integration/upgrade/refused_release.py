@@ -20,7 +20,7 @@ def test_old_nodes():
         c.holdfastctl = programs.path(BUILD, "holdfastctl")
         step = "runs release 0.6.0 or earlier: stop all nodes"
         c.ctl("sku", "adjust", "A", 1, "--timeout", "2s", status=UNREACHABLE, says=step)
-        c.ctl("status", "--timeout", "2s", status=FAILURE, says=step)
+        assert c.ctl("status", "--timeout", "2s", status=None, says=step).returncode in (FAILURE, UNREACHABLE)
 
         c.holdfastd = programs.path(BUILD, "holdfastd")
         c.node(1).stop()

@@ -3,8 +3,8 @@
 
 Usage: self_raise.py BUILD [TEST...]
 
-The nodes are those of self_raising_node, which raises to a format that is not final. Its lease lasts four days instead of an hour,
-so that a few restarts with a later clock let a week pass.
+The nodes are those of self_raising_node, which raises to a format that is not final. Its lease lasts four days instead of an
+hour, so that a few restarts with a later clock let a week pass.
 """
 import contextlib
 import datetime

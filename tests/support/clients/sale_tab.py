@@ -149,13 +149,3 @@ class Tab:
         opens_at, read_at = parse_ms(self.status["sale"]["opens_at"]), self.watch.read_at if self.watch else self.now()
         wait_ms = opens_at - self.lead_ms - self.now()
         return wait_ms if opens_at - read_at > LAST_MINUTE_MS and opens_at > self.now() else math.inf
-
-
-class EarlierTab(Tab):
-    """The page of release 0.4.0 at a gateway of that release, which never tells a buyer to watch."""
-
-    def needs_preflight(self, path: str) -> bool:
-        return True
-
-    def follow_as_visitor(self, view: Answer) -> float:
-        return 15000

@@ -1,5 +1,5 @@
 """The shop at which the crowd of tests/bench/waiting.py waits: three sales that open together."""
-from clients.sale_tab import EarlierTab, Link, Tab
+from clients.sale_tab import Link
 from clients.times import timestamp
 from clients.whole_buyer import files_of
 from gateway_harness import Stage
@@ -19,8 +19,6 @@ class WaitingShop:
             stage.put_sku(sale, units[sale])
             stage.put_sale(sale, [sale], opens_at=timestamp(opens_s), orders_per_user_max=1, payment_timeout_ms=900000,
                            **terms[sale])
-        status = stage.expect(200, "GET", f"/v1/sales/{DROP}/me?consistency=strong", who="user:owner").json
-        self.tab_class = Tab if "watch" in status else EarlierTab
         self.files = files_of(stage.expect(200, "GET", f"/s/{DROP}").body.decode(), DROP)
 
     def link(self, sale: str, user: str, origin: str) -> Link:

@@ -93,19 +93,6 @@ static void test_states(void **state)
     assert_int_equal(read_status(&s).state, FOUNDING_DATA);
 }
 
-/* 4bd068a: without the flag it refills and names nobody, with it its log has the first entry. */
-static void test_an_earlier_release_says_less(void **state)
-{
-    (void)state;
-    Holdfast__NodeStatusResult s = HOLDFAST__NODE_STATUS_RESULT__INIT;
-    s.id = 2;
-    s.refilling = true;
-    struct founding_peer p = read_status(&s);
-    assert_int_equal(p.state, FOUNDING_BLANK);
-    assert_true(p.ready && !p.told);
-    assert_string_equal(p.difference, "");
-}
-
 static void test_lists_are_compared(void **state)
 {
     (void)state;
@@ -195,7 +182,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_states),
-        cmocka_unit_test(test_an_earlier_release_says_less),
         cmocka_unit_test(test_lists_are_compared),
         cmocka_unit_test(test_every_member_is_heard_first),
         cmocka_unit_test(test_data_is_found),

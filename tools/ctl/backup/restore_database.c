@@ -109,7 +109,6 @@ static enum ctl_exit read_audit_log(struct ctl *ctl, PGconn *c, struct replay_da
     static const struct postgres_statement statement = {
         .sql = "SELECT id, number FROM holdfast.audit_log ORDER BY id DESC LIMIT 1"};
     json_t *records = NULL;
-    database->has_audit_log = true;
     enum ctl_exit rv = postgres_read(ctl, c, &statement, &records);
     database->audit_id = member(json_array_get(records, 0), "id");
     database->audit_number = member(json_array_get(records, 0), "number");

@@ -27,7 +27,7 @@ enum refunder sinks_find_refunder(struct ctl *ctl)
     enum refunder refunder = REFUNDER_STAFF;
     for (size_t i = 0; i < response->sinks->n_items && refunder != REFUNDER_CHECKOUT; i++) {
         const Holdfast__Sink *s = response->sinks->items[i];
-        if (sink_receiver_of(s) == SINK_RECEIVER_CHECKOUT) {
+        if (sink_feeds_checkout(s)) {
             refunder = REFUNDER_CHECKOUT;
         } else if (strcmp(s->kind, "webhook") == 0) {
             refunder = REFUNDER_UNKNOWN;
@@ -62,7 +62,7 @@ void sinks_warn_if_address(struct ctl *ctl, const char *user)
 static json_t *describe(const Holdfast__Sink *s, const char *warning)
 {
     struct text t = TEXT_INIT;
-    if (sink_receiver_of(s) == SINK_RECEIVER_CHECKOUT && s->away) {
+    if (sink_feeds_checkout(s) && s->away) {
         text_appendf(&t, "the checkout service is unavailable, so buyers cannot sign in or pay");
     } else {
         text_appendf(&t, "%s %s %s", s->kind, s->name, warning);

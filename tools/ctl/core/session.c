@@ -12,7 +12,6 @@
 
 #include "base/check.h"
 #include "base/config/options.h"
-#include "net/client/cluster_health.h"
 #include "net/link/address.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
@@ -150,10 +149,7 @@ static void say_no_leader(struct ctl *ctl, const struct client_info *info, const
                                         &wrong) == CTL_OK;
     const Holdfast__NodeStatusResult *s = told ? response->node_status : NULL;
     bool waits = told && s->waiting_for[0] != '\0';
-    char why[CLUSTER_OUTDATED_SIZE];
-    if (told && cluster_node_is_outdated(s, why)) {
-        ctl_say("%s", why);
-    } else if (waits) {
+    if (waits) {
         ctl_say("no leader, so nothing was done. Node %" PRIu64 " has no data and waits for %s",
                 s->id, s->waiting_for);
     } else if (told && s->n_members > 0) {
@@ -177,6 +173,10 @@ static void say_unreachable(struct ctl *ctl)
     client_get_info(client_sync_client(ctl->session), &info);
     size_t known = info.nodes_count, connected = 0;
     for (size_t i = 0; i < known; i++) {
+        if (info.nodes[i].connected && info.nodes[i].trouble[0] != '\0') {
+            ctl_say("%s", info.nodes[i].trouble); /* It is outdated. */
+            return;
+        }
         connected += info.nodes[i].connected ? 1 : 0;
     }
     if (connected == 0) {

@@ -20,7 +20,6 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "engine/state/status.h"
 #include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
@@ -398,7 +397,7 @@ enum ctl_exit adopt_before_start(struct ctl *ctl, struct ctl_servers *s, const c
     enum ctl_exit rv = check_pruned_orders(ctl, s, engine);
     rv = rv == CTL_OK ? fit_history(ctl, s, &header, engine) : rv;
     if (rv == CTL_OK && !dry) {
-        losses_mark_backup_format(s, cluster_id, engine_format(engine));
+        losses_mark_backup_format(s, cluster_id, contents.format);
     }
     engine_destroy(engine);
     rv = rv == CTL_OK ? roll_back(ctl, s, &header, &contents, cluster_id, dry, &records) : rv;
@@ -473,7 +472,7 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
     bool is_behind = false;
     rv = rv == CTL_OK && !dry ? check_behind(ctl, &s, engine, &is_behind) : rv;
     if (rv == CTL_OK && !dry) {
-        losses_mark_backup_format(&s, ctl_text(ctl, "cluster-id"), engine_format(engine));
+        losses_mark_backup_format(&s, ctl_text(ctl, "cluster-id"), contents.format);
     }
     if (engine != NULL) {
         engine_destroy(engine);

@@ -294,6 +294,7 @@ void migrations_prepare(struct ctl *ctl, struct ctl_servers *s, const char *clus
     }
     if (rv != CTL_OK) {
         ctl_say("PostgreSQL was not migrated; the cluster starts anyway");
+        ctl_hint("holdfastctl migrate up; until then, events wait in memory");
     }
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "proto/limits.h"
-#include "storage/postgres/schema/schema_version.h"
+#include "proto/schema_version.h"
 #include "tools/ctl/core/host_config.h"
 
 #define FILE_HINT                                                                                  \

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "proto/recovery/held_back.h"
+#include "proto/recovery/withheld.h"
 
 static constexpr uint64_t WAIT_MS_MAX = 5000;
 static constexpr unsigned POLL_INTERVAL_MS = 100;
@@ -17,7 +18,7 @@ enum ctl_exit withheld_wait(struct ctl *ctl, bool *is_restored)
             return rv;
         }
         *is_restored = held_back_is_possible(response->node_status);
-        bool is_known = !*is_restored || response->node_status->knows_withheld;
+        bool is_known = withheld_source_of(response->node_status) != WITHHELD_AWAITED;
         ctl_free(response);
         if (is_known) {
             return CTL_OK;

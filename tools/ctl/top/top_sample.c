@@ -305,7 +305,7 @@ static void put_totals(struct top_sampler *s, json_t *sample,
                        const Holdfast__NodeStatusResult *leader, double placed, double paid)
 {
     struct totals_before now = {.term = 0};
-    if (leader != NULL && leader->counts_paid && leader->ready) {
+    if (leader != NULL && leader->ready) {
         now = (struct totals_before){
             .term = leader->term, .placed = leader->orders_placed, .paid = leader->orders_paid};
     }

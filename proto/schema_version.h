@@ -1,7 +1,7 @@
 /* schema_version: the oldest schema that the programs use. They wait for `holdfastctl migrate up` on an older one, and accept a
  * newer one, because migrations only add. */
-#ifndef STORAGE_SCHEMA_VERSION_H
-#define STORAGE_SCHEMA_VERSION_H
+#ifndef PROTO_SCHEMA_VERSION_H
+#define PROTO_SCHEMA_VERSION_H
 
 constexpr unsigned SCHEMA_SERVED = 37;
 
