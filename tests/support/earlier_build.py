@@ -10,6 +10,7 @@ import fcntl
 import hashlib
 import os
 import pathlib
+import shlex
 import shutil
 import subprocess
 import sys
@@ -22,6 +23,7 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 PROGRAMS = ["server/holdfastd", "gateway/holdfast-gateway", "tools/ctl/holdfastctl", "relay/holdfast-relay"]
 # The tests put little load on these programs, so optimization would cost more time than it saves. A warning cannot be fixed.
 OPTIONS = ["-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]
+COMPILER = shlex.split(os.environ.get("CC", "gcc"))
 
 
 def is_known(commit: str) -> bool:
@@ -53,10 +55,10 @@ def output(*command: str | pathlib.Path) -> bytes:
 
 def cache_key(commit: str) -> str:
     """Of what goes into the programs. Shared libraries stay compatible within a release of the system."""
-    libraft = output("cc", "-print-file-name=libraft.a").decode().strip()
+    libraft = output(*COMPILER, "-print-file-name=libraft.a").decode().strip()
     files = map(pathlib.Path, (__file__, "/etc/os-release", libraft))
-    parts = [output("git", "-C", SOURCE, "rev-parse", commit), output("cc", "--version"), output("cc", "-dumpmachine"),
-             *(os.environ.get(name, "").encode() for name in ("CC", "CFLAGS", "LDFLAGS")),
+    parts = [output("git", "-C", SOURCE, "rev-parse", commit), output(*COMPILER, "--version"),
+             output(*COMPILER, "-dumpmachine"), *(os.environ.get(name, "").encode() for name in ("CFLAGS", "LDFLAGS")),
              *(file.read_bytes() for file in files if file.exists())]
     return hashlib.sha256(b"\0".join(parts)).hexdigest()
 
@@ -79,17 +81,11 @@ def provide(commit: str, folder: pathlib.Path) -> None:
     (folder / "done").touch()
 
 
-def compiler_options() -> list[str]:
-    """Releases before 0.7.0 were written for compilers that clear all of a union. Since version 15, GCC must be told to."""
-    option = "-fzero-init-padding-bits=all"
-    probe = subprocess.run(["cc", option, "-fsyntax-only", "-xc", os.devnull], capture_output=True, check=False)
-    return [f"-Dc_args={option} {os.environ.get('CFLAGS', '')}"] if probe.returncode == 0 else []
-
-
 def make_build(folder: pathlib.Path) -> None:
-    compiler = "ccache cc" if shutil.which("ccache") else "cc"
-    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS, *compiler_options()], check=True,
-                   stdout=subprocess.DEVNULL, env={"CC": compiler, "CCACHE_NOHASHDIR": "1", **os.environ})
+    # Release 0.6.0 was written for compilers that clear all of a union. Since version 15, GCC must be told to.
+    flags = f"-Dc_args=-fzero-init-padding-bits=all {os.environ.get('CFLAGS', '')}"
+    subprocess.run(["meson", "setup", folder / "build", folder / "source", *OPTIONS, flags], check=True,
+                   stdout=subprocess.DEVNULL, env={**os.environ, "CC": shlex.join(COMPILER)})
     subprocess.run(["ninja", "-C", folder / "build", *PROGRAMS], check=True, stdout=subprocess.DEVNULL)
     for link in filter(pathlib.Path.is_symlink, list(folder.glob("build/tools/*"))):  # They must follow a copy.
         target = os.path.relpath(link.resolve(), link.parent.resolve())
