@@ -21,7 +21,7 @@
 #define LEASE_TTL_MS 3600000
 #endif
 
-#define RAISE_WAIT_MS     (7 * 24 * 3600 * INT64_C(1000))
+#define RAISE_WAIT_MS     (INT64_C(7) * 24 * 3600 * 1000)
 #define CHECK_MS          1000
 #define LEASE_RENEWAL_MS  600000
 #define SCHEMA_TIMEOUT_MS 5000

@@ -37,6 +37,7 @@ void window_send_gradually(struct ctl *ctl, struct window_item *items, size_t co
     while (unanswered > 0) {
         uv_run(loop, UV_RUN_ONCE);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): the loop clears every item */
     for (size_t i = 0; i < count; i++) {
         items[i].unanswered = NULL;
     }

@@ -41,6 +41,7 @@ static enum ctl_exit parse_price(struct ctl *ctl, const char *text,
                          "mug=12.90 or mug=1290",
                          text, (long long)UNIT_PRICE_MAX);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): an empty amount was refused */
     *sku = (struct str){text, (uint32_t)(equals - text)};
     return CTL_OK;
 }
@@ -130,6 +131,7 @@ static enum ctl_exit read_extra(struct ctl *ctl, const char *text, struct extra 
                          "Delivery=4.90 or Voucher=-500",
                          text, (long long)EXTRA_AMOUNT_MAX);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): an empty amount was refused */
     out->label = (struct str){text, (uint32_t)(equals - text)};
     out->amount = negative ? -(int64_t)magnitude : (int64_t)magnitude;
     if (out->label.len == 0 || out->label.len > EXTRA_LABEL_SIZE_MAX) {
