@@ -32,6 +32,8 @@ add_project_arguments(
 if cc.get_id() == 'gcc'
   add_project_arguments('-fzero-init-padding-bits=all', language: 'c')
 endif
+# -fhardened more than doubles the instructions of an order, mostly by clearing local arrays. Each of its flags that is
+# missing here costs the engine about 1 % or more.
 if not sanitized and get_option('buildtype') != 'debug'
   add_project_arguments('-U_FORTIFY_SOURCE', '-D_FORTIFY_SOURCE=2', language: 'c')
 endif
