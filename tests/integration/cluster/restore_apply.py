@@ -381,8 +381,11 @@ class Applied(restore_losses.Losses):
         self.restore()
         self.cluster.ctl("cluster", "resume", "--yes", "--no-postgres")
         losses = self.adopt()["losses"]
-        shortfall, = [row["key"] for row in losses if row["deferred_steps"]]
-        self.assertEqual((self.results(losses), self.available()), ([("stock.shortfall", "deferred")], 0))
+        shortfall, = [row["key"] for row in losses if row["change"] == "stock.shortfall"]
+        self.assertEqual(self.cluster.ctl_json("sale", "get", "S")["phase"], "paused")
+        self.assertIn(("stock.shortfall", "deferred"), self.results(losses))
+        offer, = self.cluster.ctl_json("sale", "get", "S")["offers"]
+        self.assertEqual((offer["oversell_allowance"], self.available()), (2, 0))
         for order in (row["id"] for row in losses if row["release_steps"]):
             self.assertEqual(self.results(losses, "--release", order, status=FAILURE), [("order.place", "blocked")])
         self.cluster.ctl("sku", "adjust", "A", "+10")

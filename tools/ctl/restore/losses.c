@@ -29,6 +29,7 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .eligibilities = json_object(),
                          .entries = json_array(),
                          .payments = json_object(),
+                         .allowances = json_object(),
                          .oversold = json_object(),
                          .lowered = json_object(),
                          .pruned_shipped = json_object(),
@@ -48,18 +49,19 @@ void losses_init(struct losses *l, struct ctl *ctl, struct backup_point backup, 
                          .units = json_object(),
                          .returned = json_object(),
                          .held_back = json_object(),
+                         .short_skus = json_object(),
                          .rows = json_array()};
 }
 
 void losses_close(struct losses *l)
 {
-    json_t *const all[] = {l->orders,        l->returnable,    l->stock_changes, l->sale_changes,
-                           l->eligibilities, l->entries,       l->units,         l->held_back,
-                           l->rows,          l->lost_parts,    l->absent,        l->payments,
-                           l->expected,      l->returned,      l->restocking,    l->strays,
-                           l->stray_names,   l->stray_changes, l->lowered,       l->pruned_shipped,
-                           l->pruned_before, l->written_off,   l->written_back,  l->departed,
-                           l->ends,          l->counted_first, l->oversold};
+    json_t *const all[] = {
+        l->orders,     l->returnable,     l->stock_changes, l->sale_changes, l->eligibilities,
+        l->entries,    l->units,          l->held_back,     l->short_skus,   l->rows,
+        l->lost_parts, l->absent,         l->payments,      l->allowances,   l->expected,
+        l->returned,   l->restocking,     l->strays,        l->stray_names,  l->stray_changes,
+        l->lowered,    l->pruned_shipped, l->pruned_before, l->written_off,  l->written_back,
+        l->departed,   l->ends,           l->counted_first, l->oversold};
     for (size_t i = 0; i < ARRAY_COUNT(all); i++) {
         json_decref(all[i]);
     }

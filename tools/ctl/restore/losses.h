@@ -55,10 +55,11 @@ struct losses {
     json_t *orders;        /* order id: the order's events, each a payload with its "type" */
     json_t *returnable;    /* payment id: the last event of a payment that paid no order */
     json_t *stock_changes; /* array of payloads */
-    json_t *sale_changes;  /* sale id: array of payloads */
+    json_t *sale_changes;  /* sale id: array of payloads; empty if it only offers a short SKU */
     json_t *eligibilities; /* aggregate id: the last payload */
     json_t *entries;       /* array of audit entries */
     json_t *payments; /* order id: its payment's id, if that or a refund by the platform is lost */
+    json_t *allowances; /* sale id: SKU: the offer's oversell allowance in the backup */
     int64_t last_index; /* of the last lost event; it names these losses in idempotency keys */
     bool any;           /* something was lost that the passing of time does not bring back */
     struct losses_sequences sequences;
@@ -90,7 +91,7 @@ struct losses {
     json_t
         *restocking; /* order id: true, while the events of a restock after its refund are read */
 
-    /* These name no SKU with parts. */
+    /* These name no SKU with parts, except short_skus. */
     json_t *units;     /* SKU: by how much the losses changed its available units */
     json_t *returned;  /* SKU: the units that listed commands take out of restored orders */
     json_t *held_back; /* SKU: the withheld units of lost orders */
@@ -98,6 +99,7 @@ struct losses {
     /* SKU: "ORDER shipped" or "ORDER released": the units of an earlier restore's lost order. */
     json_t *ends;
     json_t *counted_first; /* SKU: true, if a listed won dispute must find it counted */
+    json_t *short_skus;    /* SKU: the units that could not be taken off sale */
     json_t *rows;          /* the list */
     json_t *expected;      /* array of rows, each with an audit entry that its command makes */
 };
@@ -287,6 +289,8 @@ void losses_write_off_uncertain(struct losses *l);
 /* Adds those of all restored orders to l->units. */
 void losses_book_cancelled(struct losses *l);
 
+/* Corrects the rows of the newest lost orders whose units could not be taken off sale. */
+void losses_mark_short_orders(const struct losses *l, json_t *rows);
 /* Repeats or lists the changes that an event order.updated tells. is_unpaid: no lost event has paid or ended the order. */
 enum ctl_exit losses_settle_update(struct losses *l, const json_t *event, bool is_unpaid);
 /* Adds and returns the row that closes the event's order to its buyer's exchanges, or opens it, as the event has it.
@@ -314,6 +318,8 @@ void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t
 const json_t *losses_find_line(const json_t *event, const char *sku);
 /* Gives the row the command that repeats an audit entry sku.put with parts. Otherwise returns false, and the row says why. */
 bool losses_add_kit_command(const struct losses *l, json_t *row, const json_t *entry);
+/* Adds each SKU with a part that is in l->short_skus to these, with the number of its units that cover the shortage. */
+void losses_add_short_parts(struct losses *l);
 
 /* Lowers the SKU's withheld units by a count that changes nothing. CTL_OK also for a refusal. */
 enum ctl_exit losses_end_withholding(struct ctl *ctl, const char *key, const char *id,

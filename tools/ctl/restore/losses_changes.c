@@ -63,6 +63,40 @@ static void write_offer(struct text *t, const struct sale_loss *s, const char *s
     }
 }
 
+static bool offers_short_sku(const struct losses *l, const struct sale_loss *s)
+{
+    const char *sku;
+    json_t *units;
+    json_object_foreach(l->short_skus, sku, units)
+    {
+        if (json_is_true(json_object_get(s->fields, "catalogue")) ||
+            json_object_get(s->offers, sku) != NULL || find_offer(s->present, sku) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Lost pre-orders have used up a part of the oversell allowance, which the restored SKU cannot record. Returns
+ * whether the sale has an allowance to lower. */
+static bool lower_allowance(const struct losses *l, struct sale_loss *s, const char *sku,
+                            int64_t units)
+{
+    const Holdfast__Offer *present = find_offer(s->present, sku);
+    const json_t *changed = json_object_get(json_object_get(s->offers, sku), "oversell_allowance");
+    const json_t *restored = json_object_get(json_object_get(l->allowances, s->id), sku);
+    int64_t allowance = present != NULL ? present->oversell_allowance : 0;
+    if (changed != NULL || restored != NULL) {
+        allowance = json_integer_value(changed != NULL ? changed : restored);
+    }
+    if (allowance == 0) {
+        return false;
+    }
+    json_object_set_new(losses_object(s->offers, sku), "oversell_allowance",
+                        json_integer(allowance > units ? allowance - units : 0));
+    return true;
+}
+
 /* Sets the row's command to the `sale put` that restores the definition, if that changed. */
 static void add_definition(json_t *row, const struct sale_loss *s)
 {
@@ -156,7 +190,7 @@ static json_t *add_sale_row(struct losses *l, const struct sale_loss *s, const c
                            losses_text(s->fields, "closes_at"), shell_word(s->id));
     } else if (json_is_true(json_object_get(s->fields, "closed"))) {
         add_control(l, row, s->id, "close");
-    } else if (json_is_true(paused)) {
+    } else if (json_is_true(paused) || offers_short_sku(l, s)) {
         add_control(l, row, s->id, "pause");
     } else if (json_is_false(paused) && s->present != NULL) {
         add_control(l, row, s->id, "resume");
@@ -189,16 +223,37 @@ static enum ctl_exit list_sale(struct losses *l, const char *id, const json_t *c
                           .offers = json_object(),
                           .present = response != NULL ? response->sales->items[0] : NULL};
     struct text description = TEXT_INIT;
-    const char *by = "";
+    const char *by = "", *sku;
+    json_t *units;
+    bool is_lowered = false;
     for (size_t i = 0; i < json_array_size(changes); i++) {
         fold_change(&s, json_array_get(changes, i));
         by = losses_text(json_array_get(changes, i), "by");
     }
     s.is_backdated = response != NULL && is_backdated(&s, response->time_ms);
-    list_reopening(l, &s, by);
-    describe_changes(&description, &s, by);
-    json_t *row = add_sale_row(l, &s, description.data);
-    losses_add_details(row, "{s:o, s:b}", "by", ctl_text_or_null(by), "lowers_allowance", false);
+    if (json_array_size(changes) > 0) {
+        list_reopening(l, &s, by);
+        describe_changes(&description, &s, by);
+    }
+    json_object_foreach(l->short_skus, sku, units)
+    {
+        is_lowered = lower_allowance(l, &s, sku, json_integer_value(units)) || is_lowered;
+    }
+    if (is_lowered) {
+        text_appendf(
+            &description,
+            "%slost pre-orders have used its oversell allowance, which the command lowers; "
+            "to continue the sale afterwards, run: holdfastctl sale resume -- %s",
+            description.len > 0 ? "; " : "", shell_word(id));
+    }
+    if (description.len > 0) {
+        json_t *row = add_sale_row(l, &s, description.data);
+        losses_add_details(row, "{s:o, s:b}", "by", ctl_text_or_null(by), "lowers_allowance",
+                           is_lowered);
+        if (is_lowered) {
+            losses_add_step(row, "deferred_steps", "sale resume -- %s", shell_word(id));
+        }
+    }
     text_close(&description);
     json_decref(s.fields);
     json_decref(s.offers);

@@ -219,6 +219,40 @@ static void list_order(struct losses *l, const struct history *h, bool holds_uni
     }
 }
 
+/* Subtracts the order's units from the shortages. Returns whether it had any of these SKUs. */
+static bool covers_shortage(const struct losses *l, const char *id, json_t *shortages)
+{
+    struct history h = read_history(id, json_object_get(l->orders, id));
+    json_t *kept = units_kept(l, &h), *units;
+    const char *sku;
+    bool any = false;
+    json_object_foreach(kept, sku, units)
+    {
+        if (json_integer_value(units) > 0 && losses_number(shortages, sku) > 0) {
+            losses_count(shortages, sku, -json_integer_value(units));
+            any = true;
+        }
+    }
+    json_decref(kept);
+    return any;
+}
+
+void losses_mark_short_orders(const struct losses *l, json_t *rows)
+{
+    json_t *shortages = json_deep_copy(l->short_skus);
+    for (size_t i = json_array_size(rows); json_object_size(shortages) > 0 && i-- > 0;) {
+        json_t *row = json_array_get(rows, i);
+        if (strcmp(losses_text(row, "action"), "held_back") == 0 &&
+            covers_shortage(l, losses_text(row, "id"), shortages)) {
+            losses_set_action(row, LOSS_MANUAL);
+            losses_describe(row, "; its units are not in stock, so they could not be held back"
+                                 "; release it only together with the write-off in the SKU's row");
+            losses_set_obstacle(row, "not_in_stock");
+        }
+    }
+    json_decref(shortages);
+}
+
 /* ---- what is repeated ---- */
 
 static enum ctl_exit replay_end(struct losses *l, const struct history *h)

@@ -54,6 +54,21 @@ void losses_count_passed_on(const struct losses *l, json_t *counts, const json_t
     }
 }
 
+void losses_add_short_parts(struct losses *l)
+{
+    for (size_t i = 0; i < l->skus.count; i++) {
+        const struct known_sku *s = &l->skus.skus[i];
+        for (size_t p = 0; p < s->parts_count; p++) {
+            int64_t quantity = s->parts[p].quantity;
+            int64_t units =
+                (losses_number(l->short_skus, s->parts[p].sku) + quantity - 1) / quantity;
+            if (units > losses_number(l->short_skus, s->id)) {
+                json_object_set_new(l->short_skus, s->id, json_integer(units));
+            }
+        }
+    }
+}
+
 /* ---- the audit entry of a SKU with parts: "parts cup=1 saucer=2; Tea set" ---- */
 
 #define PARTS_PREFIX   "parts "

@@ -97,6 +97,13 @@
     " AND EXISTS (SELECT FROM holdfast.audit_log WHERE action = 'persist.accept-loss'"             \
     " AND " IS_LOST_ENTRY ") AND id / %d < %" PRIu64 " ORDER BY id DESC LIMIT 1"
 
+/* The cluster cannot tell these once a listed command has lowered them. */
+#define ALLOWANCES_SQL                                                                             \
+    "SELECT DISTINCT ON (sale_id, sku) json_build_object('sale', sale_id, 'sku', sku,"             \
+    " 'allowance', fields -> 'oversell_allowance' -> 'new') FROM holdfast.sale_changes"            \
+    " WHERE fields ? 'oversell_allowance' AND log_index < %" PRIu64                                \
+    " ORDER BY sale_id, sku, sequence DESC"
+
 static bool begins_with(const char *text, const char *prefix)
 {
     return strncmp(text, prefix, strlen(prefix)) == 0;
@@ -202,6 +209,13 @@ static void take_entry(struct losses *l, json_t *row)
 static void take_payment(struct losses *l, json_t *row)
 {
     json_object_set(l->payments, losses_text(row, "order"), json_object_get(row, "payment"));
+}
+
+static void take_allowance(struct losses *l, json_t *row)
+{
+    const char *sale = losses_text(row, "sale");
+    json_object_set(losses_object(l->allowances, sale), losses_text(row, "sku"),
+                    json_object_get(row, "allowance"));
 }
 
 enum ctl_exit losses_fail_read(PGconn *c, const char *why)
@@ -317,6 +331,8 @@ enum ctl_exit losses_read(struct losses *l, struct ctl_servers *s)
     losses_take_strays(l);
     snprintf(sql, sizeof sql, PAYMENTS_SQL, b->time_ms);
     rv = rv == CTL_OK ? read_servers(l, s, sql, take_payment) : rv;
+    snprintf(sql, sizeof sql, ALLOWANCES_SQL, old_below);
+    rv = rv == CTL_OK ? read_servers(l, s, sql, take_allowance) : rv;
     uint64_t after = b->index != 0 ? b->index : old_below;
     snprintf(sql, sizeof sql, ACCEPTED_LOSS_SQL, BATCH_COMMANDS_MAX, old_below, BATCH_COMMANDS_MAX,
              after, b->time_ms, BATCH_COMMANDS_MAX, old_below);

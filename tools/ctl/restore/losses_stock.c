@@ -8,9 +8,9 @@
  * A catalogue can lose orders for tens of thousands of SKUs, so each step sends the commands of many SKUs together.
  *
  * Failure modes: only a cluster on hold can be oversold by a command. If selling has resumed, or if an earlier release has already
- * been refused, a SKU can have fewer units than must be taken. The rest is listed as a shortfall. A SKU with both missing and
- * oversold units needs two commands. If a run ends between them, and staff change that SKU's stock before the next run, the SKU
- * must be counted. */
+ * been refused, a SKU can have fewer units than must be taken. The rest is listed as a shortfall: the SKU's sales are paused,
+ * and their rows lower the oversell allowances (losses_changes.c). A SKU with both missing and oversold units needs two commands.
+ * If a run ends between them, and staff change that SKU's stock before the next run, the SKU must be counted. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -320,12 +320,13 @@ static enum ctl_exit finish_sku(struct losses *l, struct sku_loss *s)
         }
     }
     if (rv == CTL_OK && left > 0) {
+        losses_count(l->short_skus, id, left);
         json_t *row = losses_add(
             l, "stock", id, LOSS_MANUAL,
-            "lost orders have %" PRId64 " more units than can be taken off sale: lower the "
-            "oversell allowances of the SKU's sales by as many, and do not run the release "
-            "commands of its orders. After the next delivery, "
-            "run: holdfastctl sku write-off --reason '" REASON "' -- %s %" PRId64,
+            "lost orders have %" PRId64 " more units than can be taken off sale, so the "
+            "SKU's sales are paused: lower their oversell allowances with the commands of "
+            "their rows before you resume them. After the next delivery, you can raise them "
+            "again and run: holdfastctl sku write-off --reason '" REASON "' -- %s %" PRId64,
             left, shell_word(id), left);
         losses_set_change(row, "stock.shortfall", "{s:I}", "units", (json_int_t)left);
         losses_set_obstacle(row, "not_in_stock");
@@ -402,6 +403,36 @@ static enum ctl_exit settle_skus(struct losses *l)
     return rv;
 }
 
+static enum ctl_exit pause_if_short(struct losses *l, const Holdfast__Sale *sale)
+{
+    for (size_t i = 0; i < sale->n_offers && sale->phase != SALE_CLOSED; i++) {
+        if (json_object_get(l->short_skus, sale->offers[i]->sku) != NULL) {
+            struct command c = {.kind = COMMAND_SALE_PAUSE,
+                                .key = str_from(losses_key(l, "pause", sale->id)),
+                                .sale_control = {.sale = str_from(sale->id),
+                                                 .expected_version = COMMAND_VERSION_ANY}};
+            struct reply reply;
+            (void)losses_array(l->sale_changes, sale->id); /* so that it gets a row */
+            return l->dry ? CTL_OK : losses_submit(l, &c, &reply);
+        }
+    }
+    return CTL_OK;
+}
+
+static enum ctl_exit pause_short_sales(struct losses *l)
+{
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    struct ctl_pages pages = {
+        .question = {HOLDFAST__REQUEST__BODY_LIST_SALES, &list, CLIENT_TARGET_LEADER}};
+    enum ctl_exit rv = CTL_OK;
+    while (ctl_next_page(l->ctl, &pages)) {
+        for (size_t i = 0; rv == CTL_OK && i < pages.count; i++) {
+            rv = pause_if_short(l, pages.items[i]);
+        }
+    }
+    return rv != CTL_OK ? rv : pages.rv;
+}
+
 /* The lost entries may include those of an earlier restore. A release among them must lower `withheld` again. */
 static void count_held_back(struct losses *l, const char *sku, const json_t *change)
 {
@@ -464,5 +495,7 @@ enum ctl_exit losses_settle_stock(struct losses *l)
     losses_book_cancelled(l);
     enum ctl_exit rv = settle_skus(l);
     rv = rv == CTL_OK ? losses_repeat_ends(l) : rv;
-    return rv == CTL_OK ? losses_repeat_counts(l, false) : rv;
+    rv = rv == CTL_OK ? losses_repeat_counts(l, false) : rv;
+    losses_add_short_parts(l);
+    return rv == CTL_OK && json_object_size(l->short_skus) > 0 ? pause_short_sales(l) : rv;
 }

@@ -54,6 +54,7 @@ static enum ctl_exit settle(struct losses *l)
     json_t *exchange_rows = take_rows(l);
     append_rows(l, sku_rows);
     rv = rv == CTL_OK ? losses_settle_stock(l) : rv;
+    losses_mark_short_orders(l, order_rows);
     append_rows(l, order_rows);
     rv = rv == CTL_OK ? losses_list_changes(l) : rv;
     append_rows(l, exchange_rows);
