@@ -65,10 +65,12 @@ static void report_deduction(json_t *record, const struct reply *r)
 
 static void print_refund(struct ctl *ctl, const struct reply *r)
 {
+    /* A reply that format 1 stored under the key has no total: it refunded the whole order. */
+    int64_t total = r->refunded_amount != 0 ? r->refunded_amount : r->amount;
     json_t *record = record_of_reply(r);
     json_object_set_new(record, "amount", json_integer(r->amount));
     json_object_set_new(record, "refunded_now", json_integer(r->amount));
-    json_object_set_new(record, "refunded_amount", json_integer(r->refunded_amount));
+    json_object_set_new(record, "refunded_amount", json_integer(total));
     report_deduction(record, r);
     ctl_print_reply(
         ctl,
