@@ -56,9 +56,8 @@ bool cluster_node_is_outdated(const Holdfast__NodeStatusResult *s,
                  s->id);
         return true;
     }
-    /* A later release raises the format by itself. */
-    if (s->role == LEADER && s->format != 0 && s->format < FORMAT_SERVED &&
-        s->format_newest == FORMAT_SERVED) {
+    /* A follower counts too, because it serves reads and passes commands on. A later release does neither in such a format. */
+    if (s->format != 0 && s->format < FORMAT_SERVED && s->format_newest == FORMAT_SERVED) {
         snprintf(why, CLUSTER_OUTDATED_SIZE,
                  "node %" PRIu64 " runs release 0.7.0 on data in format %" PRIu32
                  ": restart the nodes with this release (docs/operations/upgrade.md)",

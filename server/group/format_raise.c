@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "engine/cluster/format.h"
+#include "engine/cluster/limits.h"
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/command/command.h"
@@ -44,7 +45,7 @@ enum raise_obstacle format_raise_find_obstacle(const struct group *g, uint32_t f
                                                size_t size)
 {
     struct replica_info info;
-    uint64_t unheard_id = 0;
+    uint64_t absent_id = 0;
     replica_get_info(g->replica, &info);
     for (size_t i = 0; i < info.peers_count; i++) {
         const struct replica_peer_info *peer = &info.peers[i];
@@ -58,8 +59,8 @@ enum raise_obstacle format_raise_find_obstacle(const struct group *g, uint32_t f
                      peer->member.id, peer->formats.newest);
             return RAISE_OLDER;
         }
-        if (peer->formats.newest == 0 && unheard_id == 0) {
-            unheard_id = peer->member.id;
+        if (!peer->connected && absent_id == 0) {
+            absent_id = peer->member.id;
         }
     }
     char service[128];
@@ -68,11 +69,11 @@ enum raise_obstacle format_raise_find_obstacle(const struct group *g, uint32_t f
                  format);
         return RAISE_OLDER;
     }
-    if (unheard_id != 0) {
+    if (absent_id != 0) {
         snprintf(why, size,
-                 "node %" PRIu64 " has not reported its version yet: upgrade and start it, or "
+                 "node %" PRIu64 " is not connected: start it with this release, or "
                  "remove it (holdfastctl member remove)",
-                 unheard_id);
+                 absent_id);
         return RAISE_LATER;
     }
     /* Commands that settle losses could be listed under one format's rules and applied under the next. */
@@ -157,8 +158,21 @@ static void propose_lease(struct group *g, enum command_kind kind, struct str ow
     (void)group_propose_own(g, &c);
 }
 
+static bool has_room_for_lease(const struct engine *e)
+{
+    struct limit_use uses[LIMITS_COUNT];
+    engine_read_limits(e, uses);
+    return uses[LIMIT_LEASES - LIMIT_SKUS].level != LIMIT_LEVEL_REACHED;
+}
+
 static void begin_count(struct format_raise *r, int64_t time_ms)
 {
+    if (!has_room_for_lease(r->group->engine)) {
+        snprintf(r->why, sizeof r->why,
+                 "the count needs a lease, and leases-max is reached: raise that limit, or run "
+                 "holdfastctl cluster format raise");
+        return;
+    }
     char owner[24];
     snprintf(owner, sizeof owner, "%" PRId64, time_ms);
     propose_lease(r->group, COMMAND_LEASE_ACQUIRE, str_from(owner), 0);

@@ -8,8 +8,9 @@
  * (FORMAT_RAISE_LEASE) whose owner is the time at which the count began. The leader renews the lease. A leader of the previous
  * release does not, so a rollback begins the count again, and so does a shutdown that outlasts the lease.
  *
- * Failure modes: a node or PostgreSQL does not answer, or the cluster is on hold: a count continues, but none begins and the
- * raise waits. `cluster format raise` (settings.h) skips the seven days, but none of the other conditions. */
+ * Failure modes: a node or PostgreSQL does not answer: a count continues, but none begins and the raise waits. The cluster is on
+ * hold: the same, but time stands still, so a hold that outlasts the lease begins the count again. A service counts only while it
+ * is connected to the leader. `cluster format raise` (settings.h) skips the seven days, but none of the other conditions. */
 #ifndef SERVER_GROUP_FORMAT_RAISE_H
 #define SERVER_GROUP_FORMAT_RAISE_H
 

@@ -145,7 +145,7 @@ class Nodes(Case):
         e(REFUSED, "cluster", "format", "raise", "--to", newest + 1, "--yes", says=f"reads formats 1 to {newest}")
         e(OK, "member", "add", "4", "127.0.0.1:1", "[::1]:2", "--as", "spare")
         e(REFUSED, "cluster", "format", "raise", "--to", newest, "--yes",
-          says="node 4 has not reported its version yet: upgrade and start it")
+          says="node 4 is not connected: start it with this release")
         e(OK, "member", "remove", "4", "--yes")
         self.assertEqual(CLUSTER.ctl_json("cluster", "format")["format"], before["format"])
         self.raise_without_a_majority(newest)

@@ -6,7 +6,7 @@ Usage: refused_release.py BUILD [TEST...]
 import harness
 import programs
 from cluster import Cluster
-from earlier_build import build_of
+from earlier_build import PREVIOUS_RELEASE, build_of
 from holdfastctl import FAILURE, REFUSED, UNREACHABLE
 
 BUILD = harness.build()
@@ -30,6 +30,19 @@ def test_old_nodes():
         c.start_all()
         assert c.ctl_json("cluster", "format")["format"] == 9
         assert c.ctl_json("sku", "get", "A")["on_hand"] == 5
+
+
+def test_previous_release_on_older_data():
+    """Its followers would pass commands on to its leader."""
+    with Cluster(OLD, gateway=False) as c:
+        c.ctl("sku", "put", "A")
+        for node in c.nodes:
+            node.stop()
+        previous = build_of(PREVIOUS_RELEASE, BUILD)
+        c.holdfastd, c.holdfastctl = (programs.path(previous, name) for name in ("holdfastd", "holdfastctl"))
+        c.start_all()
+        c.holdfastctl = programs.path(BUILD, "holdfastctl")
+        c.ctl("sku", "adjust", "A", 1, "--timeout", "4s", status=UNREACHABLE, says="runs release 0.7.0 on data in format 8")
 
 
 def test_old_tool():

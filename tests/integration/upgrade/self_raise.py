@@ -13,7 +13,7 @@ import time
 import harness
 import programs
 from cluster import Cluster
-from earlier_build import build_of
+from earlier_build import PREVIOUS_RELEASE, build_of
 from faultclock import FaultClock
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
@@ -21,7 +21,6 @@ from skips import require_postgres
 
 BUILD = harness.build()
 NODE = BUILD / "tests/integration/upgrade/self_raising_node"
-PREVIOUS_RELEASE = "28541482"
 LEASE = "holdfast-format-raise"
 DAY_S = 86400
 
@@ -58,13 +57,14 @@ class Week:
     def now(self):
         return time.time() + self.days * DAY_S
 
-    def pass_days(self, days):
+    def pass_days(self, days, absent=None):
         for node in self.cluster.nodes:
             node.stop()
         self.days += days
         self.clock.set(wall=round(self.days * DAY_S * 1000))
         for node in self.cluster.nodes:
-            node.start()
+            if node is not absent:
+                node.start()
         self.cluster.wait_ready()
 
     def wait_for_renewal(self):
@@ -106,7 +106,10 @@ def test_seven_days(stack):
         week.wait_for_renewal()
         assert (week.wait_for_count(), week.format()["format"]) == (due, 9)
 
-    week.pass_days(0.1)
+    absent = c.nodes[2]  # It may be stopped for a rollback.
+    week.pass_days(0.1, absent)
+    week.wait_for_obstacle(f"node {absent.id} is not connected", counts=True)
+    absent.start()
     c.wait("the raise", lambda: week.format()["format"] == 10)
     assert seconds(week.format()["raised_at"]) >= due
     c.wait("the lease is released", lambda: not week.leases())
@@ -164,6 +167,13 @@ def test_postgres(stack):
     assert week.now() > due and week.format()["format"] == 9
     server.run("start")
     week.cluster.wait("the raise", lambda: week.format()["format"] == 10)
+
+
+def test_no_room_for_the_lease(stack):
+    week = Week(stack, "--leases-max", "1", nodes=1, holdfastd=None)
+    week.cluster.ctl("lease", "acquire", "mine", "--owner", "me", "--ttl", "1h")
+    week.replace_node(week.cluster.node(1), NODE)
+    week.wait_for_obstacle("leases-max is reached")
 
 
 def test_only_to_a_final_format(stack):

@@ -317,16 +317,14 @@ static void an_outdated_node_is_named(void **state)
 {
     static const struct {
         uint32_t reads, format;
-        bool leads;
         const char *words;
     } cases[] = {
-        {8, 8, false, "node 1 runs release 0.6.0 or earlier: stop all nodes"},
-        {1, 0, false, "node 1 runs release 0.6.0 or earlier: stop all nodes"},
-        {9, 8, true, "node 1 runs release 0.7.0 on data in format 8: restart the nodes"},
-        {9, 8, false, nullptr}, /* Its leader may be about to raise the format. */
-        {9, 9, true, nullptr},
-        {9, 0, true, nullptr},
-        {10, 8, true, nullptr},
+        {8, 8, "node 1 runs release 0.6.0 or earlier: stop all nodes"},
+        {1, 0, "node 1 runs release 0.6.0 or earlier: stop all nodes"},
+        {9, 8, "node 1 runs release 0.7.0 on data in format 8: restart the nodes"},
+        {9, 9, nullptr},
+        {9, 0, nullptr},
+        {10, 8, nullptr},
     };
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
@@ -335,7 +333,6 @@ static void an_outdated_node_is_named(void **state)
         s.id = 1;
         s.format_newest = cases[i].reads;
         s.format = cases[i].format;
-        s.role = cases[i].leads ? 2 : 0;
         assert_int_equal(cluster_node_is_outdated(&s, why), cases[i].words != nullptr);
         assert_true(cases[i].words == nullptr || strstr(why, cases[i].words) == why);
     }
