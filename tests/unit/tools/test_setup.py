@@ -193,7 +193,8 @@ class Setup(unittest.TestCase):
             self.assertIn(name, declined.said)
 
     def test_new_servers_are_masked(self) -> None:
-        self.assertEqual(setup("cluster", absent="binutils nginx-light prometheus").created, ["nginx.service", "prometheus.service"])
+        done = setup("cluster", absent="binutils nginx-light prometheus")
+        self.assertEqual(done.created, ["nginx.service", "prometheus.service"])
 
     def test_a_server_in_use_is_left_alone(self) -> None:
         files = (LLHTTP, "lib/systemd/system/nginx.service")  # Of the package nginx.

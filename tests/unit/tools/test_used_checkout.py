@@ -73,7 +73,8 @@ class UsedCheckout(unittest.TestCase):
     def test_the_compiler_of_the_system_does_not_hide_that_of_the_user(self) -> None:
         path = self.install_gcc("own", "16.2.0")
         self.assertRegex(self.call("tools/test", PATH=path), f"CC=(ccache )?{self.top.parent}/own/gcc ")
-        self.assertRegex(self.call("tools/test", CC=f"ccache {self.top.parent}/own/gcc -m64"), "CC=(ccache )?/[^ ]*/own/gcc -m64 ")
+        said = self.call("tools/test", CC=f"ccache {self.top.parent}/own/gcc -m64")
+        self.assertRegex(said, "CC=(ccache )?/[^ ]*/own/gcc -m64 ")
 
     def test_an_interrupted_configuration_of_any_stage_is_removed(self) -> None:
         for stage in runpy.run_path(str(ROOT / "tests/runner/stages.py"))["STAGES"].values():
