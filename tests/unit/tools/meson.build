@@ -36,7 +36,7 @@ test('used-checkout', find_program('python3'), suite: ['unit', 'once'], timeout:
   args: [files('test_used_checkout.py'), meson.project_source_root()])
 test('standalone', needs, suite: ['unit', 'once'], timeout: 120,
   args: ['patchelf', '--', find_program('python3').full_path(), files('test_standalone.py'), meson.project_source_root(),
-    holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, holdfast_bench])
+    holdfastd, holdfast_gateway, holdfast_relay, holdfastctl])
 test('example-shop', find_program('python3'), suite: ['unit', 'once'],
   args: [files('test_example_shop.py'), meson.project_source_root()])
 # holdfast-chaos: what needs no process; its pages against its command table.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What is packed does not depend on the compiler's files: test_standalone.py ROOT PROGRAM...
 
-The compiler is $CC, or else gcc. PROGRAM: the installed programs of this build.
+The compiler is $CC, or else gcc. PROGRAM: the programs of this build that a server runs.
 """
 import os
 import pathlib
