@@ -58,7 +58,7 @@ static void put_list(const struct record_field *f, const char *view, char *messa
 void *record_message(const struct record *r, const void *view, struct arena *a)
 {
     char *message = arena_alloc(a, r->message->sizeof_message);
-    r->message->message_init((ProtobufCMessage *)(void *)message);
+    protobuf_c_message_init(r->message, message);
     const struct record_field *end = r->fields + r->count;
     for (const struct record_field *f = r->fields; f < end; f++) {
         const char *from = (const char *)view + f->view_at;

@@ -7,6 +7,20 @@
 #include "proto/record/sale_page.h"
 #include "proto/record/views.h"
 
+/* record_field.name takes a number, and a function must be called with the type that it declares. */
+#define DEFINE_NAME_OF(type)                                                                       \
+    static const char *name_##type(unsigned value)                                                 \
+    {                                                                                              \
+        return type##_name(value);                                                                 \
+    }
+DEFINE_NAME_OF(sale_phase)
+DEFINE_NAME_OF(late_payment)
+DEFINE_NAME_OF(allocation)
+DEFINE_NAME_OF(granted_by)
+DEFINE_NAME_OF(order_status)
+DEFINE_NAME_OF(entry_state)
+DEFINE_NAME_OF(stock_change_kind)
+
 #define ROWS(name, descriptor, table)                                                              \
     const struct record name = {&(descriptor), table, ARRAY_COUNT(table)}
 
@@ -105,7 +119,7 @@ static const struct record_field sale[] = {
     {SALE("id", id, SHOW_PLAIN)},
     {SALE("title", title, SHOW_PLAIN)},
     {SALE("version", version, SHOW_PLAIN)},
-    {SALE("phase", phase, SHOW_NAME), .name = sale_phase_name},
+    {SALE("phase", phase, SHOW_NAME), .name = name_sale_phase},
     {SALE("sold_out", sold_out, SHOW_PLAIN)},
     {SALE("currency", currency, SHOW_CURRENCY)},
     {SALE("rehearsal", rehearsal, SHOW_IF_TRUE)},
@@ -114,7 +128,7 @@ static const struct record_field sale[] = {
     {SALE("opens_at", opens_ms, SHOW_TIME)},
     {SALE("closes_at", closes_ms, SHOW_TIME)},
     {SALE("payment_timeout_ms", payment_timeout_ms, SHOW_PLAIN)},
-    {SALE("late_payment", late_payment, SHOW_NAME), .name = late_payment_name},
+    {SALE("late_payment", late_payment, SHOW_NAME), .name = name_late_payment},
     {SALE("eligibility_required", eligibility_required, SHOW_PLAIN)},
     {SALE("open_to_all_at", open_to_all_ms, SHOW_TIME | SHOW_FILLED)},
     {SALE("orders_per_user_max", orders_per_user_max, SHOW_PLAIN)},
@@ -123,7 +137,7 @@ static const struct record_field sale[] = {
     {SALE("eligibility_ratio_permille", eligibility_ratio_permille, SHOW_PLAIN)},
     {SALE("strikes_max", strikes_max, SHOW_PLAIN)},
     {SALE("denial_ms", denial_ms, SHOW_PLAIN)},
-    {SALE("allocation", allocation, SHOW_NAME), .name = allocation_name},
+    {SALE("allocation", allocation, SHOW_NAME), .name = name_allocation},
     {SALE("line_payment_timeout_ms", line_payment_timeout_ms, SHOW_PLAIN)},
     {SALE("draws_at", draws_ms, SHOW_TIME | SHOW_FILLED)},
     {SALE("draw_source", draw_source, SHOW_FILLED)},
@@ -143,7 +157,7 @@ static const struct record_field sale[] = {
     {SALE_LIST("offers", offers, offers_count, offers, record_offer)},
     /* as sale_shown leaves them */
     {SALE("changed_by", changed_by, SHOW_FILLED | SHOW_INTERNAL)},
-    {SALE("eligibility_granted_by", granted_by, SHOW_NAME | SHOW_FILLED), .name = granted_by_name},
+    {SALE("eligibility_granted_by", granted_by, SHOW_NAME | SHOW_FILLED), .name = name_granted_by},
     SALE_LATER_OPTIONS(SALE_LATER)
     /* derived */
     {SALE("eligibility_exhausted", rights_exhausted, SHOW_FILLED)},
@@ -214,7 +228,7 @@ static const struct record_field order[] = {
     {ORDER("version", version, SHOW_PLAIN)},
     {ORDER("sale_id", sale, SHOW_PLAIN)},
     {ORDER("user_id", user, SHOW_PLAIN)},
-    {ORDER("status", status, SHOW_NAME), .name = order_status_name},
+    {ORDER("status", status, SHOW_NAME), .name = name_order_status},
     {RECORD_FIELD_LIST(struct order_view, Holdfast__Order, "lines", lines, lines_count, lines,
                        record_order_line)},
     {ORDER("amount", amount, SHOW_PLAIN)},
@@ -257,7 +271,7 @@ static const struct record_field entry[] = {
     {ENTRY("entry_id", id, SHOW_ENTRY)},
     {ENTRY("sale_id", sale, SHOW_PLAIN)},
     {ENTRY("user_id", user, SHOW_PLAIN)},
-    {ENTRY("state", state, SHOW_NAME), .name = entry_state_name},
+    {ENTRY("state", state, SHOW_NAME), .name = name_entry_state},
     {ENTRY("sku", sku, SHOW_PLAIN)},
     {ENTRY("quantity", quantity, SHOW_PLAIN)},
     {ENTRY("entered_at", entered_ms, SHOW_TIME)},
@@ -330,7 +344,7 @@ static bool has_figures(const void *message)
     RECORD_FIELD(Holdfast__StockChange, Holdfast__StockChange, json, member, how)
 static const struct record_field stock_change[] = {
     {STOCK_CHANGE("sequence", sequence, SHOW_PLAIN)},
-    {STOCK_CHANGE("kind", kind, SHOW_NAME), .name = stock_change_kind_name},
+    {STOCK_CHANGE("kind", kind, SHOW_NAME), .name = name_stock_change_kind},
     {STOCK_CHANGE("change", change, SHOW_PLAIN), .is_known = has_figures},
     {STOCK_CHANGE("received", received, SHOW_PLAIN), .is_known = has_figures},
     {STOCK_CHANGE("available", available, SHOW_PLAIN), .is_known = has_figures},
@@ -367,7 +381,7 @@ static const struct record_field missing_order[] = {
     {MISSING("reference", reference, SHOW_FILLED)},
     {MISSING("sale_id", sale, SHOW_PLAIN)},
     {MISSING("user_id", user, SHOW_PLAIN)},
-    {MISSING("status", status, SHOW_NAME), .name = order_status_name},
+    {MISSING("status", status, SHOW_NAME), .name = name_order_status},
     {MISSING("created_at", created_ms, SHOW_TIME)},
     {MISSING("units", units, SHOW_PLAIN)},
     {MISSING("missing", missing, SHOW_PLAIN)},

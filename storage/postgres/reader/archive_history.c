@@ -210,7 +210,7 @@ static void *read_entry(const ProtobufCMessageDescriptor *entry, const PGresult 
                         struct arena *arena)
 {
     char *message = arena_alloc(arena, entry->sizeof_message);
-    entry->message_init((ProtobufCMessage *)(void *)message);
+    protobuf_c_message_init(entry, message);
     for (int column = COLUMN_ENTRY; column < PQnfields(rows); column++) {
         const ProtobufCFieldDescriptor *f =
             protobuf_c_message_descriptor_get_field_by_name(entry, PQfname(rows, column));

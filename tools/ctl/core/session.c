@@ -489,7 +489,7 @@ void *ctl_make_body(const struct ctl *ctl, Holdfast__Request__BodyCase what)
     const ProtobufCMessageDescriptor *d =
         protobuf_c_message_descriptor_get_field(&holdfast__request__descriptor, what)->descriptor;
     ProtobufCMessage *body = check_calloc(1, d->sizeof_message);
-    d->message_init(body);
+    protobuf_c_message_init(d, body);
     for (unsigned i = 0; i < d->n_fields; i++) {
         const struct ctl_value *v = find_value(&ctl->arguments, d->fields[i].name);
         char *to = (char *)body + d->fields[i].offset;
