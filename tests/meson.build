@@ -1,8 +1,14 @@
+# Debian 13's mold cannot read the linker scripts with which GCC 16 adds libgcc_s and libatomic, so neither is asked for.
+mold_args = ['-fuse-ld=mold'] + (cc.get_id() == 'gcc' ? ['-static-libgcc', '-fno-link-libatomic'] : [])
+if meson.is_cross_build() or not cc.has_multi_link_arguments(mold_args)
+  mold_args = []
+endif
+
 # Most unit tests run for less time than it takes to optimize and link them. The libraries that they test stay optimized.
 # Without optimization, gcc does not know the ranges of values, and would warn of texts that do fit.
 cmocka = declare_dependency(dependencies: dependency('cmocka', version: '>=1.1.5'),
   compile_args: ['-O0', '-Wp,-U_FORTIFY_SOURCE', '-Wno-format-truncation', '-Wno-format-overflow'],
-  link_args: meson.is_cross_build() ? [] : cc.get_supported_link_arguments('-fuse-ld=mold'))
+  link_args: mold_args)
 
 subdir('support')
 subdir('generator')

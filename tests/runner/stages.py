@@ -21,7 +21,7 @@ class Build:
     compiler: str
     options: tuple[str, ...]
     targets: tuple[str, ...] = ()  # Empty means what the chosen stages need (targets.py).
-    linker: str = "mold"  # It links some 150 programs in a fifth of the time of ld.
+    linker: str = "bfd"  # mold takes a fifth of the time, but that of Debian 13 cannot read GCC 16's linker scripts.
     before: tuple[str, ...] = ()  # A command that provides what Meson needs.
 
 
@@ -65,16 +65,16 @@ CLANG = "clang-22"
 # Line numbers are enough for backtraces and reports, and compile much faster than full debug information.
 LINES_ONLY = "-Dc_args=-g1"
 # With the prefix and the linker of a package, because one test packs this build.
-GCC = Build("build-test", "gcc", ("--prefix=/usr", LINES_ONLY), linker="bfd")
+GCC = Build("build-test", "gcc", ("--prefix=/usr", LINES_ONLY))
 SANITIZED = ("-Db_lundef=false", "-Doptimization=1", LINES_ONLY)
-ASAN = Build("build-asan", CLANG, ("-Db_sanitize=address,undefined", *SANITIZED))
+ASAN = Build("build-asan", CLANG, ("-Db_sanitize=address,undefined", *SANITIZED), linker="mold")
 # With sanitizers, gcc warns of cases that cannot happen.
 TSAN = Build("build-tsan", "gcc", ("-Db_sanitize=thread", "-Dwerror=false", *SANITIZED))
 FAILPOINTS = Build(GCC.folder + "-failpoints", "gcc", ("-Dfailpoints=true", LINES_ONLY), targets=(
     "server/holdfastd", "gateway/holdfast-gateway", "relay/holdfast-relay", "tools/ctl/holdfastctl"))
-FUZZ = Build("build-fuzz", CLANG, ("-Dfuzz=true",), targets=("fuzz",))
+FUZZ = Build("build-fuzz", CLANG, ("-Dfuzz=true",), targets=("fuzz",), linker="mold")
 ARM64 = Build("build-arm64", CLANG, ("--cross-file=build-arm64-sysroot/cross.ini", "-Ddebug=false", "-Doptimization=2"),
-              targets=("all",), linker="bfd", before=("tests/arm64/sysroot", "build-arm64-sysroot"))
+              targets=("all",), before=("tests/arm64/sysroot", "build-arm64-sysroot"))
 EMULATED = ("--wrapper=python3 ../tests/arm64/emulate.py run", "--timeout-multiplier=20", "--no-suite=once")
 GOLDEN = ("golden-cli", "golden-data", "golden-database", "golden-programs")
 
