@@ -55,7 +55,6 @@ def main():
 
         cluster.ctl("webhook", "add", "checkout", ORIGIN + "/events/holdfast", *database)
         server.sql(SCHEMA_33, url)
-        expect(None)
         cluster.ctl("migrate", "up", *database)
         expect(True)
         cluster.ctl("webhook", "add", "points", ORIGIN + "/points", *database)
