@@ -14,7 +14,6 @@
         return type##_name(value);                                                                 \
     }
 DEFINE_NAME_OF(sale_phase)
-DEFINE_NAME_OF(late_payment)
 DEFINE_NAME_OF(allocation)
 DEFINE_NAME_OF(granted_by)
 DEFINE_NAME_OF(order_status)
@@ -128,7 +127,7 @@ static const struct record_field sale[] = {
     {SALE("opens_at", opens_ms, SHOW_TIME)},
     {SALE("closes_at", closes_ms, SHOW_TIME)},
     {SALE("payment_timeout_ms", payment_timeout_ms, SHOW_PLAIN)},
-    {SALE("late_payment", late_payment, SHOW_NAME), .name = name_late_payment},
+    {SALE("late_payment", late_payment, SHOW_NAME), .name = late_payment_name},
     {SALE("eligibility_required", eligibility_required, SHOW_PLAIN)},
     {SALE("open_to_all_at", open_to_all_ms, SHOW_TIME | SHOW_FILLED)},
     {SALE("orders_per_user_max", orders_per_user_max, SHOW_PLAIN)},
