@@ -205,7 +205,7 @@ int64_t record_goods_amount(const Holdfast__Order *o)
     return (int64_t)amount;
 }
 
-/* It is derived, and not sent. */
+/* The node protocol has no such field, so the receiver computes it. */
 static int64_t goods_amount(const void *message)
 {
     return record_goods_amount(message);

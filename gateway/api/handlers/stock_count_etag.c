@@ -17,6 +17,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/dated_count.h"
+#include "proto/recovery/held_back.h"
 
 #define LEDGER_ENTRIES 500 /* the newest ones, in which a retry looks for its count */
 
@@ -70,20 +71,13 @@ static void add_from_entry(struct exchange *x, const Holdfast__StockChange *entr
     }
 }
 
-/* PostgreSQL is away, or the cluster has none, or the SKU has no ledger. */
-static bool lacks_ledger(const Holdfast__Response *r)
-{
-    return r->archive_away || r->status == HOLDFAST__STATUS__STATUS_UNSUPPORTED ||
-           r->status == HOLDFAST__STATUS__STATUS_NOT_FOUND;
-}
-
 static void add_from_ledger(struct exchange *x, const Holdfast__Response *r)
 {
     if (upstream_is_there(r)) {
         for (size_t i = 0; i < r->stock_changes->n_items; i++) {
             add_from_entry(x, r->stock_changes->items[i]);
         }
-    } else if (r == NULL || !lacks_ledger(r)) {
+    } else if (r == NULL || !(r->archive_away || held_back_has_no_ledger(r->status))) {
         (void)upstream_found(x, r);
         return;
     } else if (x->count_retry.sold_now != precondition_sold(x)) {

@@ -78,8 +78,7 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
             {PROBLEM_UNSUPPORTED,
              "The request was not executed. The nodes run an older release, or the request "
              "requires a newer data format. Use `holdfastctl cluster format` to check and raise "
-             "the "
-             "format.",
+             "the format.",
              0},
         [CLIENT_FORBIDDEN] =
             {PROBLEM_FORBIDDEN,

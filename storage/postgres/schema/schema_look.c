@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "proto/format.h"
+#include "proto/schema_version.h"
 #include "storage/postgres/connection/persister_lane.h"
 #include "storage/postgres/schema/migrate.h"
 
@@ -59,8 +60,7 @@ static bool ask(struct schema_look *l, size_t server, uint64_t now_ms)
     enum lane_state state = lane_tick(lane, false, now_ms);
     if (state == LANE_IDLE && !l->asked[server]) {
         l->asked[server] = true;
-        lane_query(lane, "SELECT coalesce(max(version), 0) FROM holdfast.schema_migrations", NULL,
-                   0, now_ms);
+        lane_query(lane, SCHEMA_VERSION_SQL, NULL, 0, now_ms);
         return false;
     }
     return state == LANE_IDLE || state == LANE_FAILED;

@@ -9,7 +9,7 @@
  * Only events from e->events_before to e->events_end are applied. The engine created those during this audit,
  * so no difference that existed before the audit can be explained away by them.
  *
- * Pausing the persister instead would delay events, and nodes of earlier releases cannot do it. */
+ * Pausing the persister instead would delay events. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -16,8 +16,8 @@
 #include "proto/format.h"
 #include "tools/ctl/restore/losses.h"
 
-constexpr uint64_t WAIT_MS =
-    60'000; /* for the leader to find the adopted database, and to import */
+/* How long the leader may take to find the adopted database and to import the withheld units. */
+constexpr uint64_t WAIT_MS = 60'000;
 constexpr uint64_t POLL_MS = 100;
 
 /* ---- the format of the backup ---- */

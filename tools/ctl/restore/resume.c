@@ -208,10 +208,9 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
     switch (outcome) {
     case RESUME_SELLING:
         if (unrecorded_changes(l)[0] != '\0') {
-            ctl_say("warning: the backup is in data format %u, in which PostgreSQL did not record "
-                    "%s, so any that came "
-                    "after the backup are lost",
-                    l->origin.format, unrecorded_changes(l));
+            ctl_say("warning: in the backup's data format, PostgreSQL did not record %s, so any "
+                    "that came after the backup are lost",
+                    unrecorded_changes(l));
         }
         ctl_say("warning: the cluster is selling again, although orders may be missing. With "
                 "--keep-hold, it would have waited for you");
@@ -245,9 +244,9 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
                 "no record of later changes");
         break;
     case RESUME_OLD_FORMAT:
-        ctl_say("the cluster stays on hold, because the backup is in data format %u, in which "
-                "PostgreSQL did not record %s",
-                l->origin.format, unrecorded_changes(l));
+        ctl_say("the cluster stays on hold, because in the backup's data format PostgreSQL did not "
+                "record %s",
+                unrecorded_changes(l));
         break;
     }
     ctl_hint("holdfastctl cluster resume --dry-run -o json > losses.json, then holdfastctl "

@@ -582,6 +582,7 @@ enum ctl_exit order_set_run(struct ctl *ctl)
     if (rv == CTL_OK && command.order_describe.given == 0 && texts_only) {
         return ctl_usage(ctl, "nothing to change: give at least one option, such as --note");
     }
+    /* A retry under the same key must be the same command, and release 0.7.0 submits this one. */
     if (texts_only && command.order_describe.given == 1u << ORDER_TEXT_REFERENCE) {
         struct str reference = command.order_describe.reference;
         command = (struct command){.kind = COMMAND_ORDER_REFERENCE,
