@@ -370,32 +370,79 @@ class Applied(restore_losses.Losses):
         self.cluster.wait("the draw", lambda: '"failed"' not in self.run_apply(losses, "--yes", "-o", "json").stdout)
         self.assertEqual({result for _, result in self.results(losses)}, {"already_applied"})
 
-    def test_a_shortfall_waits_for_a_delivery(self):
-        """Selling resumes before the adoption, so the lost pre-order cannot oversell the SKU again."""
-        self.cluster.stage.put_sku("A", 1)
-        self.cluster.stage.put_sale("S", ["A"], offers=[{"sku": "A", "unit_price": 250, "oversell_allowance": 3}])
-        self.save()
-        for user in "ab":
-            self.pay(self.order(user))
+    def offer_preorders(self, sku, allowance):
+        self.cluster.stage.put_sale("S", [sku], offers=[{"sku": sku, "unit_price": 250, "oversell_allowance": allowance}])
+
+    def lose_with_shortfall(self):
+        """Returns the list of losses. Selling resumes before the adoption, so lost pre-orders cannot oversell a SKU again."""
         self.wait_persisted()
         self.restore()
         self.cluster.ctl("cluster", "resume", "--yes", "--no-postgres")
-        losses = self.adopt()["losses"]
-        shortfall, = [row["key"] for row in losses if row["change"] == "stock.shortfall"]
-        self.assertEqual(self.cluster.ctl_json("sale", "get", "S")["phase"], "paused")
-        self.assertIn(("stock.shortfall", "deferred"), self.results(losses))
+        return self.adopt()["losses"]
+
+    def allowance(self):
         offer, = self.cluster.ctl_json("sale", "get", "S")["offers"]
-        self.assertEqual((offer["oversell_allowance"], self.available()), (2, 0))
+        return offer["oversell_allowance"]
+
+    def test_a_shortfall_waits_for_a_delivery(self):
+        self.cluster.stage.put_sku("A", 1)
+        self.offer_preorders("A", 3)
+        self.save()
+        for user in "ab":
+            self.pay(self.order(user))
+        losses = self.lose_with_shortfall()
+        shortfall, sale = [row["key"] for row in losses if row["deferred_steps"]]
+        self.assertEqual(self.cluster.ctl_json("sale", "get", "S")["phase"], "paused")
+        self.assertEqual(self.results(losses, "--deferred", sale, status=FAILURE), [("sale.put", "blocked")])
+        self.assertIn(("stock.shortfall", "deferred"), self.results(losses))
+        self.assertEqual((self.allowance(), self.available()), (2, 0))
+        self.assertEqual(self.cluster.stage.place("S", "c", "c").code, "SALE_PAUSED")
         for order in (row["id"] for row in losses if row["release_steps"]):
             self.assertEqual(self.results(losses, "--release", order, status=FAILURE), [("order.place", "blocked")])
         self.cluster.ctl("sku", "adjust", "A", "+10")
         for _ in range(2):  # the cluster recognizes the write-off even without the journal
             self.apply(losses, "--deferred", shortfall)
             self.journal.write_text("".join(line for line in self.journal.read_text().splitlines(True) if shortfall not in line))
-        self.assertEqual(self.available(), 9)
+        self.assertEqual(self.results(losses, "--deferred", sale), [("sale.put", "applied")])
+        self.assertEqual((self.available(), self.cluster.ctl_json("sale", "get", "S")["phase"]), (9, "open"))
         self.apply(losses, "--deferred", shortfall)  # so that the journal has it again
         self.release(losses, "b")
         self.assertEqual(self.available(), 10)
+
+    def test_a_short_part_pauses_the_sales_of_its_kits(self):
+        """One cup is short, which lowers the allowance by a whole pair."""
+        self.cluster.stage.put_sku("cup", 1)
+        self.cluster.ctl("sku", "put", "pair", "--part", "cup=2")
+        self.offer_preorders("pair", 3)
+        self.save()
+        self.bought("a", "pair")
+        losses = self.lose_with_shortfall()
+        self.assertEqual(self.cluster.stage.place("S", "b", "b", "pair").code, "SALE_PAUSED")
+        self.apply(losses)
+        self.cluster.ctl("sale", "resume", "S")
+        self.assertEqual((self.allowance(), self.sellable(sku="pair")), (2, 2))
+
+    def test_a_shortfall_pauses_lost_sales(self):
+        """The catalogue and the sale `later` are not in the backup. The lost changes of S end with a resumption."""
+        self.cluster.stage.put_sku("A", 1)
+        self.offer_preorders("A", 3)
+        self.save()
+        self.open_catalogue()
+        self.cluster.stage.put_sale("later", ["A"])
+        for verb in "pause", "resume":
+            self.cluster.ctl("sale", verb, "S")
+        for user in "abcd":
+            self.order(user)
+        self.cluster.ctl("sale", "put", "S", "--offer", "A=250,oversell=5")
+        losses = self.lose_with_shortfall()
+        self.assertEqual([(row["action"], row["details"]["units"]) for row in losses if row["kind"] == "stock"],
+                         [("held_back", 1), ("manual", 3)])
+        self.assertEqual([row["action"] for row in losses if row["kind"] == "order"], ["held_back", "manual", "manual", "manual"])
+        self.apply(losses)
+        for sale in "shop", "later", "S":
+            self.assertEqual(self.cluster.stage.place(sale, "e", f"e-{sale}").code, "SALE_PAUSED", sale)
+        self.cluster.ctl("sale", "resume", "S")
+        self.assertEqual(self.sellable(), 2)
 
 
 class Interrupted(Applied):
