@@ -17,8 +17,8 @@ sys.path[:0] = [str(HERE.parents[1] / "tools/chaos"), str(HERE.parents[1] / "too
 
 import own_network  # noqa: E402
 from cluster import Cluster  # noqa: E402
-from faultclock import FaultClock  # noqa: E402
 from node_link import Link, fields, message  # noqa: E402
+from time_jump import TimeJump  # noqa: E402
 
 MARKED_DIGEST, CHECK_INVARIANTS = 41, 44
 SERVED = 9  # the format to which a leader raises older data
@@ -40,7 +40,8 @@ class Old(Cluster):
         self.golden = json.loads((directory / "golden.json").read_text())
         self.id = self.golden["cluster_id"]
         # The node lives a minute later, whatever today is: keys are remembered for a day.
-        clock = FaultClock(pathlib.Path(build) / "tests/faults/libfaultclock.so", self.path(""))
+        self.time = TimeJump(pathlib.Path(build), self)
+        clock = self.time.clock
         clock.set(wall=int((written_at(self.golden).timestamp() + 60 - time.time()) * 1000))
         node.environment.update(clock.environment)
         self.stage._write("cluster.key", self.golden["cluster_key"] + "\n")

@@ -11,12 +11,14 @@ import sys
 import time
 
 from check import HERE, Old, check_new_work
-from old_orders import check_old_orders
+from old_orders import check_failed_refund, check_old_orders, check_won_dispute
 
 import own_network  # check.py has put these two on the path.
 from private_pg import PrivatePostgres
 
 SCHEMA_SERVED = 37  # Nodes neither read nor write an older schema.
+# These move the clock and restart the node, so each runs on one recording.
+LATER_CHECKS = {"format4-a582f06b": check_failed_refund, "format5-3e526ac3": check_won_dispute}
 TABLES = """SELECT c.relname, string_agg(quote_ident(a.attname), ', ' ORDER BY a.attnum)
     FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
     WHERE c.relnamespace = 'holdfast'::regnamespace AND c.relkind IN ('r', 'p') AND NOT c.relispartition
@@ -88,6 +90,8 @@ def check(build: pathlib.Path, server: PrivatePostgres, directory: pathlib.Path)
             c.stage.expect(200, "POST", f"/v1/orders/{order}/refund", {"restock": True}, who="admin", listener="admin",
                            key=f"refund-{time.time_ns()}")
         check_old_orders(c)
+        if directory.name in LATER_CHECKS:
+            LATER_CHECKS[directory.name](c)
         c.ctl("audit", "--postgres-url", database.url, "--wait", "60s", timeout=120)
     print(f"{directory.name}: {len(columns)} tables migrated, audit green", flush=True)
 

@@ -1,6 +1,12 @@
 """Today's features on the orders, SKUs and waiting lines that an earlier version recorded. database.py runs it."""
 import itertools
 
+from check import written_at
+
+from clients.metrics import metric  # check.py has put these two on the path.
+from time_jump import DAY_MS
+
+ARCHIVE_READS = 'holdfast_archive_read_duration_seconds_count{kind="order"}'
 DELIVERY = {"label": "Delivery", "amount": 490}
 KEYS = (f"old-orders-{n}" for n in itertools.count())
 
@@ -77,6 +83,58 @@ def check_archived_order(c):
     refused = as_admin(c, 409, "POST", f"/v1/orders/{order['order_id']}/exchange", {"user_id": "honest"})
     assert refused["code"] == "ORDER_LIMIT_REACHED", refused
     as_admin(c, 201, "POST", f"/v1/orders/{order['order_id']}/exchange", {"user_id": "friend"})
+
+
+def report_refunded(c, order, total, seconds, **more):
+    """The total was valid this many seconds after the recording."""
+    as_of = int(written_at(c.golden).timestamp()) + seconds
+    return report(c, order, order["amount"], type="payment.refunded", refunded_amount=total, as_of=as_of, **more)
+
+
+def wait_until_archived(c, order):
+    """Ends the order's sale and passes the retention time, so that only PostgreSQL has the order."""
+    def is_read_from_postgres():
+        before = metric(c.node(1), ARCHIVE_READS)
+        get(c, f"/v1/orders/{order['order_id']}")
+        return metric(c.node(1), ARCHIVE_READS) > before
+
+    c.ctl("sale", "close", order["sale_id"], "--yes")
+    c.ctl("sale", "put", order["sale_id"], "--closes", "2021-01-01T00:00:00Z")
+    c.time.forward(2 * DAY_MS)
+    c.wait("the order has left memory", is_read_from_postgres)
+
+
+def check_money_returns(c, paid, holder, **more):
+    """The refund of the order `paid` has written off the one unit of `holder`, which is that order or its successor.
+
+    The money comes back after `holder` has left memory, and the unit counts as sold again."""
+    wait_until_archived(c, holder)
+    (listed,) = (order for order in orders_of(c, holder["sale_id"], "refunded") if order["order_id"] == holder["order_id"])
+    (line,) = listed["lines"]
+    assert line.get("restockable") == 1, listed
+    before = get(c, f"/v1/skus/{line['sku']}")
+    assert report_refunded(c, paid, total=0, seconds=20, **more) == "refunded"
+    after, reopened = get(c, f"/v1/skus/{line['sku']}"), get(c, f"/v1/orders/{holder['order_id']}")
+    assert (after["sold"], after["available"]) == (before["sold"] + 1, before["available"]), (before, after)
+    assert (reopened["status"], reopened["lines"][0]["refunded"]) == ("paid", 0), reopened
+
+
+def check_failed_refund(c):
+    """Only PostgreSQL knows which units a refund of format 4 wrote off.
+
+    No recording of that format ends with a chargeback, but a refund without restocking leaves the same units in its row."""
+    (order,) = (order for order in orders_of(c, "sale1", "refunded") if order["user_id"] == "user-3")
+    assert "restockable" not in order["lines"][0], order
+    payment = {"payment_id": "event-1-3", "reason": "refund"}
+    assert report_refunded(c, order, total=order["amount"], seconds=10, **payment) == "refunded"
+    check_money_returns(c, order, order, **payment)
+
+
+def check_won_dispute(c):
+    """Format 5 has recorded the chargeback of an order that was exchanged before."""
+    (order,) = (order for order in orders_of(c, "sizes1", "refunded") if "replaced_by" in order)
+    successor = get(c, f"/v1/orders/{order['replaced_by']}")
+    check_money_returns(c, order, successor, payment_id="ch-lost-exchanged1", reason="chargeback")
 
 
 def check_old_orders(c):

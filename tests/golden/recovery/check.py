@@ -96,11 +96,20 @@ def expect_settled(c, recording, shortfall=False):
         assert (figures["available"], figures.get("withheld", 0)) == (available, withheld), (name, figures)
 
 
+def expect_allowance_lowered_once(c):
+    """The shortfall of 3 units lowers the allowance of 5. A later list starts from the backup's allowance again."""
+    (offer,) = c.ctl_json("sale", "get", "preorders")["offers"]
+    (row,) = (row for row in c.ctl_json("cluster", "resume", "--dry-run") if row["change"] == "sale.put")
+    assert (offer["oversell_allowance"], row["details"]["offers"]) == (2, {"preorder": {"oversell_allowance": 2}}), (offer, row)
+
+
 def settle_and_sell(c, recording, losses, shortfall=False):
     """The runbook from the list of losses on."""
     for _ in range(2):  # The second run changes nothing.
         c.ctl("cluster", "apply-losses", losses, "--yes")
         expect_settled(c, recording, shortfall)
+    if shortfall:
+        expect_allowance_lowered_once(c)
     c.ctl("cluster", "resume", "--yes")
     wait_for_expiry(c, recording)
     c.ctl("cluster", "apply-losses", losses, "--release", recording.orders["lost-unpaid"], "--yes")
