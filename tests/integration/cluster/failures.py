@@ -21,6 +21,7 @@ from processes import Process, free_port
 
 BUILD = harness.build()
 SUBMIT = 10
+HELLO = 34
 
 
 def order(cluster, key, wait="2", sale="S", sku="A"):
@@ -289,13 +290,14 @@ def test_database_down_until_the_backlog_is_full():
                                                f"postgresql://nobody@127.0.0.1:{free_port()}/none"]) as c:
         node = c.node(1)
         c.shop("S", "A", units=1000)
+        events_of_shop = metric(node, "holdfast_persist_lag_events")
         answers = [order(c, f"key-{i}") for i in range(70)]
         codes = [a.code if a.status != 201 else "placed" for a in answers]
         full = codes.index("BACKLOG_FULL")
         assert full > 20 and set(codes[:full]) == {"placed"} and set(codes[full:]) == {"BACKLOG_FULL"}, codes
         assert answers[-1].status == 503 and answers[-1].headers["retry-after"], answers[-1].headers
         assert metric(node, "holdfast_persist_connected") == 0
-        assert metric(node, "holdfast_persist_lag_events") == full
+        assert metric(node, "holdfast_persist_lag_events") == events_of_shop + full
         c.ctl("persist", "status", status=FAILURE)
         # What was promised can still be kept: an order that exists can be paid.
         assert c.stage.pay(answers[0].json["order_id"], "event", answers[0].json["amount"]).status == 200
@@ -427,18 +429,21 @@ def test_a_member_of_another_format():
     """A member whose program does not read what the others have: refused, by name, and the others go on."""
     with Cluster(BUILD, nodes=3) as c:
         c.shop("S", "A", units=100)
+        c.ctl("cluster", "format", "raise", "--to", 10, "--yes")
         newer = c.node(3)
         newer.stop()
         key = c.link_keys.credential("node/3")
         cluster_id = bytes.fromhex(c.id.replace("-", ""))
-        for here, formats, side in ((c.node(1), (98, 99), "this node"), (c.node(2), (1, 1), "that node")):
+        for here, formats, words in (
+                (c.node(1), (98, 99), r"node 3 reads formats up to 99 and needs 98, .* Upgrade holdfastd on this node"),
+                (c.node(2), (9, 9), r"node 3 reads formats up to 9 and needs 9, .* Upgrade holdfastd on that node")):
             link = Link(int(here.raft.rpartition(":")[2]), key, service=SERVICE_RAFT, node_id=3, cluster_id=cluster_id)
             link.send(hello(newer.raft.encode(), *formats))
-            here.process.wait_for(rf"node 3 reads formats up to {formats[1]} and needs {formats[0]}, "
-                                  rf".* Upgrade holdfastd on {side}")
+            here.process.wait_for(words)
             try:
+                assert link.receive()[0] == HELLO  # It tells the refused peer this node's formats.
                 link.receive()
-                raise AssertionError("a peer that was refused got an answer")
+                raise AssertionError("a peer that was refused got more than a hello")
             except (EOFError, ConnectionResetError):
                 pass
             link.close()
@@ -452,7 +457,7 @@ def test_a_member_of_another_format():
 
 def hello(address, oldest, newest):
     """raft/message.c: the header of a HELLO, and the address."""
-    header = struct.pack("<BBHIQQQQHHIIIQ", 34, 0, 0, 0, 0, oldest, newest, 0, 0, 0, 0, len(address), 0, 0)
+    header = struct.pack("<BBHIQQQQHHIIIQ", HELLO, 0, 0, 0, 0, oldest, newest, 0, 0, 0, 0, len(address), 0, 0)
     assert len(header) == 64
     return header + address + bytes(-len(address) % 8)
 
