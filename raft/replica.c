@@ -753,6 +753,7 @@ void replica_get_info(const struct replica *r, struct replica_info *info)
     for (size_t i = 0; i < m.count; i++) {
         uint64_t id = m.members[i].id;
         info->peers[i].member = m.members[i];
+        info->peers[i].has_link = id == r->id || transport_is_connected(r->transport, id);
         info->peers[i].connected = id == r->id || transport_is_reachable(r->transport, id);
         info->peers[i].unwilling = driver_peer_is_unwilling(r->driver, id);
         info->peers[i].match_index = driver_match_index(r->driver, id);

@@ -305,7 +305,9 @@ void replica_set_formats(struct replica *r, struct format_range formats);
 
 struct replica_peer_info {
     struct replica_member member;
-    bool connected, unwilling;
+    bool has_link;  /* messages flow, possibly through the peer's own connection alone */
+    bool connected; /* it also answers at its address */
+    bool unwilling;
     uint64_t match_index;        /* leader only, else 0 */
     struct format_range formats; /* as it said when it connected; 0, 0: it never did */
 };

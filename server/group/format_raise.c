@@ -59,7 +59,7 @@ enum raise_obstacle format_raise_find_obstacle(const struct group *g, uint32_t f
                      peer->member.id, peer->formats.newest);
             return RAISE_OLDER;
         }
-        if (!peer->connected && absent_id == 0) {
+        if (!peer->has_link && absent_id == 0) {
             absent_id = peer->member.id;
         }
     }

@@ -17,6 +17,7 @@ from earlier_build import PREVIOUS_RELEASE, build_of
 from faultclock import FaultClock
 from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
+from processes import free_port
 from skips import require_postgres
 
 BUILD = harness.build()
@@ -167,6 +168,18 @@ def test_postgres(stack):
     assert week.now() > due and week.format()["format"] == 9
     server.run("start")
     week.cluster.wait("the raise", lambda: week.format()["format"] == 10)
+
+
+def test_a_node_that_connects_in_one_direction(stack):
+    week = Week(stack)
+    c = week.cluster
+    follower = next(node for node in c.nodes if node is not c.leader())
+    follower.stop()
+    week.wait_for_obstacle(f"node {follower.id} is not connected", counts=True)
+    follower.raft = f"127.0.0.1:{free_port()}"  # The leader keeps dialling the old address.
+    follower.start()
+    week.wait_for_count()
+    assert c.ctl_json("cluster", "format", "raise", "--to", 10, "--yes")["format"] == 10
 
 
 def test_no_room_for_the_lease(stack):
