@@ -107,6 +107,19 @@ static void judge_node(struct judgement *j, const struct cluster_member *m,
     }
 }
 
+/* A program connects to every node, so one report is enough. */
+static void judge_programs(struct judgement *j, const struct cluster_view *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        const Holdfast__NodeStatusResult *s = v->members[i].status;
+        if (s != nullptr && s->refused_program[0] != '\0') {
+            add(j, "%s is from release 0.6.0 or earlier, and is refused: upgrade it",
+                s->refused_program);
+            return;
+        }
+    }
+}
+
 static void judge_time(struct judgement *j, const Holdfast__NodeStatusResult *leader)
 {
     int64_t apart_ms = leader != NULL ? leader->clock_apart_ms : 0;
@@ -406,6 +419,7 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
             missing += m->status != NULL && m->status->ready ? 0 : 1;
         }
     }
+    judge_programs(&j, v);
     judge_time(&j, v->leader);
     judge_postgres(&j, v);
     if (v->leader != NULL) {

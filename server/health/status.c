@@ -88,6 +88,10 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
         m->shared_key_links = sessions_shared_key(n->sessions, &from);
         m->shared_key_from = arena_text(arena, str_from(from));
     }
+    char outdated[128];
+    if (session_find_older_service(n, FORMAT_SERVED, outdated, sizeof outdated)) {
+        m->refused_program = arena_text(arena, str_from(outdated));
+    }
     m->startup_phase = startup.phase;
     m->startup_done = startup.done;
     m->startup_total = startup.total;

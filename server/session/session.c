@@ -309,12 +309,16 @@ static void refuse_outdated(struct session *s, uint64_t id)
     group_respond(s->node->group, &s->requester, id, &response);
 }
 
-/* A client begins each link with a status request, which shows its release. A bare probe of the status looks like that of an
- * outdated program, so the status itself is never refused. */
+/* A client begins each link with a status request, which shows its release. */
 static void identify_program(struct session *s, const Holdfast__NodeStatus *request)
 {
-    s->format_newest = format_max(request->format_newest, FORMAT_SERVED);
-    s->is_outdated = !request->knows_reports;
+    if (request->knows_reports) {
+        s->format_newest = format_max(request->format_newest, FORMAT_SERVED);
+    } else {
+        s->format_newest = FORMAT_SERVED - 1;
+        s->is_outdated = true;
+        session_note_service(s, "program");
+    }
 }
 
 void session_note_service(struct session *s, const char *kind)

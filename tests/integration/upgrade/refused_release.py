@@ -6,6 +6,7 @@ Usage: refused_release.py BUILD [TEST...]
 import harness
 import programs
 from cluster import Cluster
+from clusters.earlier import replace_gateway
 from earlier_build import PREVIOUS_RELEASE, build_of
 from holdfastctl import FAILURE, REFUSED, UNREACHABLE
 
@@ -20,6 +21,8 @@ def test_old_nodes():
         c.holdfastctl = programs.path(BUILD, "holdfastctl")
         step = "runs release 0.6.0 or earlier: stop all nodes"
         c.ctl("sku", "adjust", "A", 1, "--timeout", "2s", status=UNREACHABLE, says=step)
+        c.ctl("snapshot", "save", c.path("snapshot"), "--timeout", "2s", status=UNREACHABLE, says=step)
+        c.ctl("cluster", "format", "raise", "--to", 9, "--yes", "--timeout", "2s", status=UNREACHABLE, says=step)
         assert c.ctl("status", "--timeout", "2s", status=None, says=step).returncode in (FAILURE, UNREACHABLE)
 
         c.holdfastd = programs.path(BUILD, "holdfastd")
@@ -53,6 +56,19 @@ def test_old_tool():
         c.node(1).process.wait_for("is from release 0.6.0 or earlier, and is refused: upgrade it")
         c.holdfastctl = programs.path(BUILD, "holdfastctl")
         assert c.ctl_json("sku", "list") == []
+
+
+def test_old_gateway():
+    """It can serve nothing, so neither its readiness check nor the cluster's status may pass."""
+    with Cluster(BUILD, nodes=1) as c:
+        replace_gateway(c, OLD)
+        step = "the program at 127.0.0.1 is from release 0.6.0 or earlier, and is refused: upgrade it"
+        c.wait("the status names the gateway", lambda: step in c.ctl("status", status=None).stderr)
+        c.ctl("status", status=FAILURE)
+        assert c.stage.call("GET", "/readyz").status == 503
+        replace_gateway(c, BUILD)
+        c.stage.wait_ready()
+        c.ctl("status")
 
 
 if __name__ == "__main__":

@@ -32,6 +32,9 @@ static enum ctl_exit read_goal(struct snapshot_download *s)
                 ", and may lack newer orders",
                 s->node);
         rv = CTL_OK;
+    } else if (s->ctl->session != NULL && ctl_explain_outdated(s->ctl) != nullptr) {
+        ctl_say("%s", ctl_explain_outdated(s->ctl));
+        ctl_hint("the holdfastctl of the nodes' release, which can save their snapshot first");
     } else if (s->ctl->session != NULL) {
         ctl_say("no leader responds, so it is unknown which node has all orders");
         ctl_hint("holdfastctl endpoint health, then --node ID to save the state of that node");

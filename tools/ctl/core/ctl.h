@@ -149,6 +149,8 @@ enum ctl_exit ctl_find(struct ctl *ctl, const struct ctl_question *q,
                        Holdfast__Response **response);
 /* Reports that ctl_find found nothing, as ctl_ask does. Returns CTL_REFUSED. */
 enum ctl_exit ctl_refuse_not_found(struct ctl *ctl);
+/* If a connected node is too old for this program, returns a static text with the step to take. The session must be open. */
+const char *ctl_explain_outdated(const struct ctl *ctl);
 /* Like ctl_ask, but without a word on standard error; *wrong then says why (static text), and *response is what came, or NULL. */
 enum ctl_exit ctl_ask_quietly(struct ctl *ctl, const struct ctl_question *q,
                               Holdfast__Response **response, const char **wrong);

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/config/options.h"
+#include "net/client/cluster_health.h"
 #include "net/link/address.h"
 #include "proto/command/command.h"
 #include "proto/format.h"
@@ -164,19 +165,34 @@ static void say_no_leader(struct ctl *ctl, const struct client_info *info, const
     }
 }
 
+const char *ctl_explain_outdated(const struct ctl *ctl)
+{
+    static char why[CLUSTER_OUTDATED_SIZE];
+    struct client_info info;
+    client_get_info(client_sync_client(ctl->session), &info);
+    for (size_t i = 0; i < info.nodes_count; i++) {
+        if (info.nodes[i].connected && info.nodes[i].trouble[0] != '\0') {
+            (void)str_copy(why, sizeof why, str_from(info.nodes[i].trouble));
+            return why;
+        }
+    }
+    return nullptr;
+}
+
 static void say_unreachable(struct ctl *ctl)
 {
     char waited[OPTION_NUMBER_SIZE];
     option_format_number(OPTION_DURATION, ctl->timeout_ms, waited);
     ctl_print_problem(ctl, PROBLEM_NO_LEADER);
+    const char *outdated = ctl_explain_outdated(ctl);
+    if (outdated != nullptr) {
+        ctl_say("%s", outdated);
+        return;
+    }
     struct client_info info;
     client_get_info(client_sync_client(ctl->session), &info);
     size_t known = info.nodes_count, connected = 0;
     for (size_t i = 0; i < known; i++) {
-        if (info.nodes[i].connected && info.nodes[i].trouble[0] != '\0') {
-            ctl_say("%s", info.nodes[i].trouble); /* It is outdated. */
-            return;
-        }
         connected += info.nodes[i].connected ? 1 : 0;
     }
     if (connected == 0) {
@@ -502,6 +518,13 @@ void *ctl_make_body(const struct ctl *ctl, Holdfast__Request__BodyCase what)
     return body;
 }
 
+static const char *why_unreachable(const struct ctl *ctl, uint64_t target)
+{
+    bool names_node = target != CLIENT_TARGET_LEADER && target != CLIENT_TARGET_ANY;
+    const char *outdated = names_node ? nullptr : ctl_explain_outdated(ctl);
+    return outdated != nullptr ? outdated : "not reachable";
+}
+
 enum ctl_exit ctl_ask_quietly(struct ctl *ctl, const struct ctl_question *q,
                               Holdfast__Response **response, const char **wrong)
 {
@@ -525,7 +548,7 @@ enum ctl_exit ctl_ask_quietly(struct ctl *ctl, const struct ctl_question *q,
     free(own);
     const struct answer *answer = answer_to(q->what);
     if (outcome != CLIENT_OK) {
-        *wrong = outcome == CLIENT_UNKNOWN ? "no answer in time" : "not reachable";
+        *wrong = outcome == CLIENT_UNKNOWN ? "no answer in time" : why_unreachable(ctl, target);
         return outcome == CLIENT_MALFORMED                   ? CTL_FAILURE
                : outcome == CLIENT_UNKNOWN && answer == NULL ? CTL_UNKNOWN
                                                              : CTL_UNREACHABLE;
