@@ -2,7 +2,7 @@
 import { Refusal } from "../staff/input.js"
 
 export function zoneNote(): string {
-    return `All times are in ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`
+    return `All times are in ${Temporal.Now.timeZoneId()}.`
 }
 
 const formats = new Map<string, Intl.DateTimeFormat>()
@@ -16,8 +16,8 @@ export function shownTime(time: string | number | Date, timeStyle: "short" | "me
 /** A time as the value of a `datetime-local` input. */
 export function localTime(time: string | number | undefined): string {
     if (time === undefined) return ""
-    const date = new Date(time)
-    return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
+    const zoned = new Date(time).toTemporalInstant().toZonedDateTimeISO(Temporal.Now.timeZoneId())
+    return zoned.toPlainDateTime().toString({ smallestUnit: "minute" })
 }
 
 /** Where the clocks go back, an hour occurs twice, and this is the first. */
