@@ -54,8 +54,7 @@ const char *deduction_explanation(uint32_t deduction)
     return "After its earlier refunds, the order holds no more money.";
 }
 
-/* Programs of release 0.6.0 and earlier take an unknown result for a damaged reply, and retry without a pause. A newer result that
- * their commands can get therefore travels as the detail of one that they know. */
+/* Release 0.7.0 sends and expects RESULT_ORDER_OUTDATED as a detail of RESULT_INVALID, and runs beside this one in an upgrade. */
 void reply_encode(const struct reply *r, uint8_t out[static REPLY_SIZE])
 {
     memcpy(out, r, sizeof *r);

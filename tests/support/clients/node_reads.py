@@ -11,7 +11,7 @@ BODIES = {LIST_SKUS: 20, LIST_ORDERS: 22, LIST_STOCK_CHANGES: 27}
 LIST_FIELDS = {"cursor": 1, "limit": 2, "sale": 3, "user": 4, "archive": 5, "sku": 23, "unshipped": 24, "prefix": 25, "level": 26}
 HISTORY_FIELDS = {"sku": 1, "cursor": 2, "limit": 3, "with_shipments": 5}
 CONSISTENCY, STRONG, REDACTED = 4, 2, 9
-STATUS, MESSAGE, NEXT_CURSOR, NEEDS_FORMAT, FORBIDDEN = 2, 3, 9, 72, 78
+STATUS, MESSAGE, NEXT_CURSOR, FORBIDDEN = 2, 3, 9, 78
 STOCK_SHIPMENT = 5
 ID_DIGITS = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
 

@@ -9,11 +9,11 @@ from private_pg import PrivatePostgres
 
 
 @contextlib.contextmanager
-def earlier_cluster(old: pathlib.Path, *node_options: str) -> Iterator[tuple[Cluster, str]]:
+def earlier_cluster(old: pathlib.Path) -> Iterator[tuple[Cluster, str]]:
     """Yields the running cluster of the build `old`, and the URL of its database, which has that release's schema."""
     with PrivatePostgres() as server:
         url = server.migrated_database(old)
-        options = ["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s", *node_options]
+        options = ["--postgres-url", url, "--shards", "4", "--checkpoint-interval", "2s"]
         with Cluster(old, node_options=options) as cluster:
             for node in cluster.nodes:
                 node.build = old

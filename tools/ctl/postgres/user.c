@@ -30,7 +30,7 @@ struct erasure {
     const char *user;
     unsigned as; /* PERSON_STAFF, PERSON_BUYER */
     bool dry;
-    bool has_log, has_database; /* the cluster */
+    bool has_database; /* the cluster */
     char cluster[CTL_CLUSTER_SIZE];
     char index[24]; /* of the log, when the nodes did not know the user; what is newer stays */
 };
@@ -167,7 +167,6 @@ static enum ctl_exit read_cluster(struct ctl *ctl, struct erasure *e)
     enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
     if (rv == CTL_OK) {
         const Holdfast__NodeStatusResult *s = response->node_status;
-        e->has_log = s->format >= 4;
         e->has_database = !s->no_database;
         snprintf(e->index, sizeof e->index, "%" PRIu64, s->applied_index);
     }
@@ -343,8 +342,8 @@ static enum ctl_exit erase_author(struct ctl *ctl, const struct ctl_servers *s,
 static enum ctl_exit erase_names(struct ctl *ctl, const struct ctl_servers *s,
                                  const struct erasure *e, json_t *record)
 {
-    enum ctl_exit rv = erase_author(ctl, s, e, e->dry || e->has_log, record);
-    if (rv != CTL_OK || e->dry || !e->has_log || is_empty(record)) {
+    enum ctl_exit rv = erase_author(ctl, s, e, true, record);
+    if (rv != CTL_OK || e->dry || is_empty(record)) {
         return rv;
     }
     rv = user_log_forget(ctl, e->user, json_string_value(json_object_get(record, "pseudonym")),
@@ -400,7 +399,7 @@ static enum ctl_exit erase_in_postgres(struct ctl *ctl, struct ctl_servers *s,
     if (rv != CTL_OK) {
         return rv;
     }
-    rv = e->has_log ? wait_copied(ctl, s->connections[0]) : CTL_OK;
+    rv = wait_copied(ctl, s->connections[0]);
     rv = rv == CTL_OK ? erase_buyer(ctl, s, e, &records) : rv;
     rv = rv == CTL_OK ? erase_names(ctl, s, e, json_array_get(records, 0)) : rv;
     if (rv == CTL_OK && is_empty(json_array_get(records, 0))) {
@@ -449,7 +448,7 @@ enum ctl_exit user_erase(struct ctl *ctl)
     bool buyer = (e.as & PERSON_BUYER) != 0, staff = (e.as & PERSON_STAFF) != 0;
     enum ctl_exit rv = read_cluster(ctl, &e);
     rv = rv == CTL_OK && e.has_database ? servers_given(ctl, true, &s) : rv;
-    if (rv == CTL_OK && staff && e.has_log) {
+    if (rv == CTL_OK && staff) {
         user_log_name_credentials(ctl, e.user);
     }
     if (rv == CTL_OK && !e.dry) {
