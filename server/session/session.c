@@ -309,14 +309,14 @@ static void refuse_outdated(struct session *s, uint64_t id)
     group_respond(s->node->group, &s->requester, id, &response);
 }
 
-/* A client begins each link with a status request, which shows its release. */
+/* A client begins each link with a status request, which shows its release. A node without data asks in the same way as an
+ * outdated program (founding_peers.c), so the status itself is never refused, and nodes are not reported here. */
 static void identify_program(struct session *s, const Holdfast__NodeStatus *request)
 {
-    if (request->knows_reports) {
-        s->format_newest = format_max(request->format_newest, FORMAT_SERVED);
-    } else {
-        s->format_newest = FORMAT_SERVED - 1;
-        s->is_outdated = true;
+    s->is_outdated = !request->knows_reports;
+    s->format_newest =
+        s->is_outdated ? FORMAT_SERVED - 1 : format_max(request->format_newest, FORMAT_SERVED);
+    if (s->is_outdated && link_peer_id(s->link) == 0) {
         session_note_service(s, "program");
     }
 }

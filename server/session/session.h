@@ -24,7 +24,7 @@ struct session {
     struct report *report;      /* reports.h; NULL: it is no gateway's */
     uint32_t format_newest;     /* that its program reads; 0: it has not asked for the status yet */
     bool is_outdated;           /* its program is from release 0.6.0 or earlier */
-    const char *service;        /* see session_note_service; NULL: it is a tool or a node */
+    const char *service;        /* see session_note_service; NULL: it is a node or a current tool */
     LIST_ENTRY(session) beside; /* among the services */
 };
 
@@ -43,7 +43,8 @@ uint32_t sessions_shared_key(const struct sessions *all, const char **from);
 /* Answers with a status alone: group_respond_status. */
 void session_respond_status(struct session *s, uint64_t id, Holdfast__Status status,
                             const char *message);
-/* Marks the session as that of a service, whose release delays the raise of the data format. kind is a literal such as "gateway". */
+/* Marks the session as that of a service or of an outdated program, whose release delays the raise of the data format.
+ * kind is a literal such as "gateway". */
 void session_note_service(struct session *s, const char *kind);
 /* group_host.find_older_service */
 bool session_find_older_service(void *node, uint32_t format, char *name, size_t size);

@@ -45,4 +45,4 @@ test('self-raise', find_program('python3'), args: [files('self_raise.py'), meson
   depends: [self_raising_node, holdfastd, holdfast_gateway, holdfastctl, faultclock], priority: 2, suite: 'upgrade', timeout: 300)
 
 test('refused-release', find_program('python3'), args: [files('refused_release.py'), meson.project_build_root()],
-  depends: [holdfastd, holdfastctl], suite: 'release', timeout: 900)
+  depends: [holdfastd, holdfast_gateway, holdfastctl], suite: 'release', timeout: 900)

@@ -22,6 +22,7 @@ def test_old_nodes():
         step = "runs release 0.6.0 or earlier: stop all nodes"
         c.ctl("sku", "adjust", "A", 1, "--timeout", "2s", status=UNREACHABLE, says=step)
         c.ctl("snapshot", "save", c.path("snapshot"), "--timeout", "2s", status=UNREACHABLE, says=step)
+        c.ctl("snapshot", "save", c.path("snapshot"), "--node", 1, "--timeout", "4s", says="no leader runs this release")
         c.ctl("cluster", "format", "raise", "--to", 9, "--yes", "--timeout", "2s", status=UNREACHABLE, says=step)
         assert c.ctl("status", "--timeout", "2s", status=None, says=step).returncode in (FAILURE, UNREACHABLE)
 
@@ -69,6 +70,12 @@ def test_old_gateway():
         replace_gateway(c, BUILD)
         c.stage.wait_ready()
         c.ctl("status")
+
+
+def test_a_node_without_data_is_not_outdated():
+    with Cluster(BUILD, nodes=1, gateway=False) as c:
+        c.add_node().start().process.wait_for("belongs to a cluster without this node")
+        c.ctl("status", "--endpoints", c.node(1).address)
 
 
 if __name__ == "__main__":

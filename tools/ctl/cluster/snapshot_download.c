@@ -27,15 +27,22 @@ static enum ctl_exit read_goal(struct snapshot_download *s)
     if (rv == CTL_OK) {
         s->index = response->node_status->last_index;
         ctl_free(response);
-    } else if (s->ctl->session != NULL && s->node != 0) {
-        ctl_say("no leader responds: the snapshot contains the state of node %" PRIu64
+        return CTL_OK;
+    }
+    if (s->ctl->session == NULL) {
+        return rv;
+    }
+    const char *outdated = ctl_explain_outdated(s->ctl);
+    if (s->node != 0) {
+        ctl_say("no leader %s: the snapshot contains the state of node %" PRIu64
                 ", and may lack newer orders",
-                s->node);
-        rv = CTL_OK;
-    } else if (s->ctl->session != NULL && ctl_explain_outdated(s->ctl) != nullptr) {
-        ctl_say("%s", ctl_explain_outdated(s->ctl));
+                outdated != nullptr ? "runs this release" : "responds", s->node);
+        return CTL_OK;
+    }
+    if (outdated != nullptr) {
+        ctl_say("%s", outdated);
         ctl_hint("the holdfastctl of the nodes' release, which can save their snapshot first");
-    } else if (s->ctl->session != NULL) {
+    } else {
         ctl_say("no leader responds, so it is unknown which node has all orders");
         ctl_hint("holdfastctl endpoint health, then --node ID to save the state of that node");
     }
