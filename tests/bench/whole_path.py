@@ -91,9 +91,6 @@ class Stage:
     def https(self, build: str, postgres: bool, workers: int = 1) -> Holdfast:
         return self.keep(path_holdfast.https(self.cluster(build, postgres), self.tls, workers))
 
-    def with_http2(self) -> list[str]:
-        return [build for build in self.builds if path_holdfast.has_option(self.cluster(build, False), "http2")]
-
     def plain(self, build: str) -> Holdfast:
         return path_holdfast.plain(self.cluster(build, False))
 
@@ -139,11 +136,11 @@ def order(s: Stage) -> Turns:
 
 
 def multiplexed(s: Stage) -> Turns:
-    stored = {**{"holdfast" + build: s.https(build, True) for build in s.with_http2()}, **s.rivals()}
+    stored = {**{"holdfast" + build: s.https(build, True) for build in s.builds}, **s.rivals()}
     return {**{name: functools.partial(s.orders, server, duration=f"{2 * s.a.seconds}s", streams=STREAMS)
                for name, server in stored.items()}, **s.baseline("T"),
             **{name + build: functools.partial(turn, s.https(build, False), streams=STREAMS)
-               for name, turn in (("without PostgreSQL", s.orders), ("refusal", s.refusals)) for build in s.with_http2()}}
+               for name, turn in (("without PostgreSQL", s.orders), ("refusal", s.refusals)) for build in s.builds}}
 
 
 def refusal(s: Stage) -> Turns:
@@ -181,7 +178,7 @@ def buyer(s: Stage) -> Turns:
     steps = steps_of_buyer(s, ours, True)
     requests = [step for step in steps if isinstance(step, Request)]
     nginx = s.keep(path_nginx.copy_of(ours.url, s.tls, requests, s.tokens(ours, 1)[0]))
-    return {**{"holdfast" + build: of_holdfast(build, build in s.with_http2()) for build in s.builds},
+    return {**{"holdfast" + build: of_holdfast(build, True) for build in s.builds},
             "HTTP/1.1": of_holdfast("", False), "nginx": functools.partial(turn, nginx, steps, True)}
 
 
@@ -238,7 +235,7 @@ def idle(s: Stage) -> Turns:
 def workers(s: Stage) -> Turns:
     return {f"{what}, {count}{build}": functools.partial(turn, s.https(build, False, count))
             for what, turn in (("order", s.orders), ("refusal", s.refusals)) for count in (1, 2)
-            for build in s.builds if path_holdfast.has_option(s.cluster(build, False), "workers")}
+            for build in s.builds}
 
 
 def plain(s: Stage) -> Turns:
