@@ -61,6 +61,7 @@ static uint64_t write_checkpoint(struct engine *e)
     VALUE(shards, engine_shards(e)) \
     VALUE(has_database, engine_has_database(e)) \
     VALUE(hold, engine_hold(e)) \
+    VALUE(has_rollback_hold, engine_has_rollback_hold(e)) \
     VALUE(knows_withheld, engine_knows_withheld(e)) \
     VALUE(awaits_withheld, engine_awaits_withheld(e)) \
     VALUE(founding_id, engine_founding_id(e)) \
