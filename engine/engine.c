@@ -463,7 +463,8 @@ static void fetch_older_order(struct engine *e, const struct intent *in)
 static bool is_correctable(const struct reply *r)
 {
     return (r->result == RESULT_INVALID && r->detail != 0) || r->result == RESULT_ORDER_OUTDATED ||
-           r->result == RESULT_NOT_ON_HAND || r->result == RESULT_ORDER_NOT_SHIPPABLE;
+           r->result == RESULT_NOT_ON_HAND || r->result == RESULT_ORDER_NOT_SHIPPABLE ||
+           r->result == RESULT_AMBIGUOUS_REQUEST;
 }
 
 /* The key belongs to a payment whose answer has expired. Stored in its place, the refusal would hide the order that it paid. */

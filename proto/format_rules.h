@@ -42,7 +42,17 @@
     RULE(WITHHELD_UNITS_ARE_COUNTED, 9, "SKUs do not show their withheld units, and a stock count after a restore needs PostgreSQL") \
     RULE(ACCEPTED_LOSS_IS_RECORDED, 9, "after persist accept-loss, outdated rows of PostgreSQL can put units on sale twice") \
     RULE(SHELF_IS_KNOWN,            9, "there are no shipments, units on hand or floors, and a confirmation does not report missing units") \
-    RULE(RECALL_IS_NOT_AUDITED,     9, "a change to an order that has left memory can also leave an audit entry with ARCHIVE_AWAY")
+    RULE(RECALL_IS_NOT_AUDITED,     9, "a change to an order that has left memory can also leave an audit entry with ARCHIVE_AWAY") \
+    RULE(UNRESTOCKED_UNITS_STAY,    10, "the platform's refund writes off units that are on the shelf, or that never arrived") \
+    RULE(LOOSE_REFUNDS_NEED_AMOUNT, 10, "refunded money that belongs to no units is taken for a price cut, or is paid again") \
+    RULE(FAILED_REFUND_STAYS_OWED,  10, "the failure of a recorded refund erases the debt, and the order can ship again") \
+    RULE(CHARGEBACK_FINDS_ORDER,    10, "a refund that names only its payment is ignored once the order has left memory") \
+    RULE(PAYMENT_FITS_ITS_ORDER,    10, "a payment without an order version, or a buyer's replacement, can keep outdated extras") \
+    RULE(UNNAMED_PAYMENT_IS_REVIEWED, 10, "a second event without a payment ID is listed for refund without a review") \
+    RULE(CARTS_LEAVE_DRAWN_UNITS,   10, "a cart can take the units that the entries of a draw wait for") \
+    RULE(CLOSED_SALE_GETS_NO_STOCK, 10, "a closed sale can take units that arrived after it closed") \
+    RULE(LOST_EXCHANGE_IS_REFUSED,  10, "a restock of an order whose exchange was lost succeeds without restocking") \
+    RULE(REFUSAL_SPARES_OTHERS,     10, "the refused recall of one outdated order can make another one unknown")
 /* clang-format on */
 
 #define RULE_NAME(name, format, before) RULE_##name,

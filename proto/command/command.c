@@ -23,11 +23,10 @@ enum {
     HEAD_WITHHELD = 8,
     HEAD_DEPARTED = 16,
     HEAD_BOOKED = 32,
-    HEAD_OVERSOLD = 64
+    HEAD_OVERSOLD = 64,
+    HEAD_MORE = 128 /* a second mask follows, whose bits are those of enum command_field */
 };
-#define HEAD_KNOWN                                                                                 \
-    (HEAD_CONDITION | HEAD_CLAIMS | HEAD_REPEATED | HEAD_WITHHELD | HEAD_DEPARTED | HEAD_BOOKED |  \
-     HEAD_OVERSOLD)
+constexpr uint32_t HEAD_MORE_KNOWN = COMMAND_FIELD_RESTOCK | COMMAND_FIELD_SHIPPED;
 _Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for these bits");
 
 static void code_recovery_fields(struct codec *c, struct command *p, uint8_t mask)
@@ -52,6 +51,21 @@ static void code_recovery_fields(struct codec *c, struct command *p, uint8_t mas
     }
 }
 
+static void code_omitted(struct codec *c, struct command *p)
+{
+    code_u8(c, &p->omitted, 1, UINT8_MAX);
+    code_rule(c, p->kind == COMMAND_ORDER_REFUND || p->kind == COMMAND_ORDER_EXCHANGE);
+    if (c->reading) {
+        p->newer_bits = p->omitted & ~HEAD_MORE_KNOWN;
+    }
+}
+
+/* Whether the head needs its mask even without an author. */
+static bool needs_mask(const struct command *c)
+{
+    return command_has_recovery_fields(c) || c->omitted != 0;
+}
+
 /* Who has the command carried out. Returns, as bits of the kind, what else stands before the scope. */
 static uint8_t code_author(struct codec *c, struct command *p)
 {
@@ -65,21 +79,22 @@ static uint8_t code_author(struct codec *c, struct command *p)
                       (p->is_repeated ? HEAD_REPEATED : 0) |
                       (p->withheld_change != 0 ? HEAD_WITHHELD : 0) |
                       (p->departed_change != 0 ? HEAD_DEPARTED : 0) |
-                      (p->is_booked ? HEAD_BOOKED : 0) | (p->states_oversold ? HEAD_OVERSOLD : 0));
+                      (p->is_booked ? HEAD_BOOKED : 0) | (p->states_oversold ? HEAD_OVERSOLD : 0) |
+                      (p->omitted != 0 ? HEAD_MORE : 0));
     }
     struct str credential = code_str(c, &a->credential), person = code_str(c, &a->person),
                from = code_str(c, &a->from);
     code_u8(c, &mask, 0, UINT8_MAX);
     code_recovery_fields(c, p, mask);
+    if ((mask & HEAD_MORE) != 0) {
+        code_omitted(c, p);
+    }
     if (from.len == 0) {
-        code_rule(c, credential.len == 0 && person.len == 0 && command_has_recovery_fields(p));
+        code_rule(c, credential.len == 0 && person.len == 0 && needs_mask(p));
     } else {
         code_rule(c, c->wrong || ((credential.len == 0 || credential_name_is_valid(credential)) &&
                                   (person.len == 0 || str_is_name(person, BY_SIZE_MAX)) &&
                                   str_is_name(from, AUTHOR_FROM_SIZE_MAX)));
-    }
-    if (c->reading) {
-        p->newer_bits = mask & ~(uint32_t)HEAD_KNOWN;
     }
     return (uint8_t)(((mask & HEAD_CONDITION) != 0 ? KIND_HAS_CONDITION : 0) |
                      ((mask & HEAD_CLAIMS) != 0 ? KIND_HAS_CLAIMS : 0));
@@ -92,7 +107,7 @@ CODEC_INLINE void code_head(struct codec *c, struct command *p)
     if (!c->reading) {
         kind |= p->claims_version != 0 ? KIND_HAS_CLAIMS : 0;
         kind |= p->if_version != 0 ? KIND_HAS_CONDITION : 0;
-        kind |= author_is_known(&p->author) || command_has_recovery_fields(p) ? KIND_HAS_AUTHOR : 0;
+        kind |= author_is_known(&p->author) || needs_mask(p) ? KIND_HAS_AUTHOR : 0;
     }
     code_u8(c, &kind, 0, UINT8_MAX);
     if (c->reading) {
@@ -105,6 +120,7 @@ CODEC_INLINE void code_head(struct codec *c, struct command *p)
         p->oversold = 0;
         p->withheld_change = 0;
         p->departed_change = 0;
+        p->omitted = 0;
         p->newer_bits = 0;
     }
     if ((kind & KIND_HAS_AUTHOR) == KIND_HAS_AUTHOR) {

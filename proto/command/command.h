@@ -99,6 +99,9 @@ static inline bool author_is_known(const struct command_author *a)
     return a->from.len > 0;
 }
 
+/* Optional fields of a request that can decide what it means. */
+enum command_field : uint8_t { COMMAND_FIELD_RESTOCK = 1, COMMAND_FIELD_SHIPPED = 2 };
+
 struct command {
     enum command_kind kind;
     struct str scope, key; /* key empty: idempotent by nature */
@@ -124,7 +127,11 @@ struct command {
     /* Likewise, of adjustments and counts: it is added to the SKU's withheld units if the command succeeds. */
     int64_t withheld_change;
     int64_t departed_change; /* the same for its departed units; only of counts, and not negative */
-    const uint8_t *body;     /* set by decode: the encoded body, for the fingerprint */
+    /* Since format 10, of refunds and exchanges: the fields that the request left out, as bits of enum command_field. The body
+     * has their defaults, and the engine refuses the command if another value would have another effect. Likewise no part of
+     * the command's identity. Senders leave it 0 in older formats. */
+    uint8_t omitted;
+    const uint8_t *body; /* set by decode: the encoded body, for the fingerprint */
     uint32_t body_size;
     uint32_t newer_bits; /* set by decode: fields that only a newer program knows */
     union {

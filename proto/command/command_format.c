@@ -28,6 +28,7 @@ enum checker { BOTH, LEADER };
     TABLE(IS(ORDER_RECALL),    BOTH,               order_texts_format(RECALLED->texts)) \
     TABLE(IS(LIMITS_RAISE),    BOTH,               limits_format(&c->limits_raise)) \
     /*    command                checker format, if it has this */ \
+    FIELD(true,                  BOTH,  10, c->omitted != 0) \
     FIELD(true,                  BOTH,   9, command_has_recovery_fields(c)) \
     FIELD(IS(ORDER_EXCHANGE),    BOTH,   9, c->order_exchange.accept_outdated) \
     FIELD(IS(ORDER_REFUND),      BOTH,   9, c->order_refund.accept_outdated) \

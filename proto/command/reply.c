@@ -54,6 +54,14 @@ const char *deduction_explanation(uint32_t deduction)
     return "After its earlier refunds, the order holds no more money.";
 }
 
+const char *ambiguity_field(uint32_t ambiguity)
+{
+    if (ambiguity == AMBIGUOUS_SHIPPED) {
+        return "shipped";
+    }
+    return ambiguity == AMBIGUOUS_AMOUNT ? "amount" : "restock";
+}
+
 /* Release 0.7.0 sends and expects RESULT_ORDER_OUTDATED as a detail of RESULT_INVALID, and runs beside this one in an upgrade. */
 void reply_encode(const struct reply *r, uint8_t out[static REPLY_SIZE])
 {

@@ -44,6 +44,16 @@ enum invalid_request {
 };
 #define INVALID_ORDER_OUTDATED 9 /* only on the wire: see reply_encode */
 
+/* The detail of RESULT_AMBIGUOUS_REQUEST: what the request must state. Since format 10. The answer is not kept under the key. */
+enum ambiguity : uint8_t {
+    AMBIGUOUS_RETURN = 1,    /* `restock`: an exchange gives back shipped units */
+    AMBIGUOUS_UNSHIPPED = 2, /* `restock`: a refund gives back units that have not been shipped */
+    AMBIGUOUS_SHIPPED = 3,   /* `shipped`: the order line `line` has shipped and unshipped units */
+    AMBIGUOUS_AMOUNT = 4,    /* `amount`: an earlier refund may have been for these units */
+};
+/* Returns the name of the field that settles the ambiguity. */
+const char *ambiguity_field(uint32_t ambiguity);
+
 /* The detail of RESULT_FORBIDDEN; 0: the order belongs to another user. */
 enum { FORBIDDEN_CATALOGUE = 1 };
 

@@ -484,6 +484,37 @@ STATE = (
             cause="The request refunds more units or money than remain after earlier refunds. Nothing was refunded.",
             solution="Get the order and check `refunded` and `refunded_amount`. Then refund at most what remains, with a new "
                      "key."),
+    Problem("AMBIGUOUS_REQUEST", 409, "The request has two meanings", result=49,
+            fields=(Field("field", "string", "ambiguity_field(r->detail)",
+                          about="what the request must state: `restock`, `shipped` or `amount`"), LINE,
+                    Field("amount", "integer", "r->amount", "r->detail == AMBIGUOUS_AMOUNT", "what was paid for the units"),
+                    Field("unassigned_amount", "integer", "r->refunded_amount", "r->detail == AMBIGUOUS_AMOUNT",
+                          "the refunded money that belongs to no units and is not goodwill"),
+                    CURRENCY._replace(when="r->detail == AMBIGUOUS_AMOUNT")),
+            cases={
+                "r->detail == AMBIGUOUS_RETURN":
+                    Says("The exchange gives back units that have been shipped.",
+                         "Send `restock: true` if they are back and can be sold, or `restock: false` if they are not.",
+                         "add --restock if they are back and can be sold, or --no-restock if they are not"),
+                "r->detail == AMBIGUOUS_UNSHIPPED":
+                    Says("The refund gives back units that have not been shipped.",
+                         "Send `restock: true` to put them on sale again, or `restock: false` to write them off.",
+                         "add --restock to put them on sale again, or --no-restock to write them off"),
+                "r->detail == AMBIGUOUS_SHIPPED":
+                    Says("Order line {line} has both shipped and unshipped units.",
+                         "Send `shipped: true` to take back shipped units, or `shipped: false` to cancel unshipped ones.",
+                         "add --shipped to take back shipped units, or --unshipped to cancel unshipped ones"),
+                "r->detail == AMBIGUOUS_AMOUNT":
+                    Says("An earlier refund of this order named no units, and may have been for these.",
+                         "Send `amount` with the money to refund now: what was paid for the units, or less if the earlier "
+                         "refund was for them.",
+                         "add --amount with the money to refund now: what was paid for the units, or less if the earlier "
+                         "refund was for them"),
+            },
+            cause="A refund or an exchange leaves out a field whose value decides what happens to units or money. Nothing was "
+                  "changed.",
+            solution="Repeat the request with the field that `field` names. `detail` explains both values. You can use the "
+                     "same idempotency key."),
     Problem("ORDER_OUTDATED", 409, "The order may be outdated",
             Says("PostgreSQL has lost data since this order was placed, so its units may have been shipped, refunded or "
                  "exchanged already. Nothing was changed.",

@@ -219,6 +219,10 @@ class Cluster(Holdfastctl):
         for node in self.nodes:
             self.ctl("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", node.id, "--cluster-id", self.id, *members)
 
+    def raise_format(self, to=10):
+        """Puts a data format in force that is not released yet, and restarts nothing."""
+        self.ctl("cluster", "format", "raise", "--to", to, "--yes")
+
     def shop(self, sale, sku, units, **changes):
         """A SKU and a sale of it, open now. changes: fields of the sale."""
         self.stage.put_sku(sku, units)

@@ -344,6 +344,30 @@ static void judge_newer(const uint8_t *data, size_t size, enum command_kind kind
     assert_string_equal(what, wanted);
 }
 
+/* The body is the same with and without them, so a retry is recognized across the raise. */
+static void test_omitted_fields_are_in_the_head(void **state)
+{
+    (void)state;
+    static struct command stated, omitted;
+    uint8_t stated_data[COMMAND_SIZE_MAX], omitted_data[COMMAND_SIZE_MAX];
+    struct command c = command_sample(COMMAND_ORDER_EXCHANGE);
+    size_t size = command_encode(&c, stated_data, sizeof stated_data);
+    assert_int_equal(command_decode(&stated, stated_data, size), 0);
+    assert_int_equal(stated.omitted, 0);
+
+    c.omitted = COMMAND_FIELD_RESTOCK | COMMAND_FIELD_SHIPPED;
+    size = command_encode(&c, omitted_data, sizeof omitted_data);
+    assert_int_equal(command_decode(&omitted, omitted_data, size), 0);
+    assert_int_equal(omitted.omitted, c.omitted);
+    assert_int_equal(command_format(&omitted), 10);
+    assert_int_equal(omitted.body_size, stated.body_size);
+    assert_memory_equal(omitted.body, stated.body, stated.body_size);
+
+    c = command_sample(COMMAND_DENY_REMOVE);
+    c.omitted = COMMAND_FIELD_RESTOCK;
+    assert_int_equal(command_encode(&c, omitted_data, sizeof omitted_data), 0);
+}
+
 static void test_newer_fields(void **state)
 {
     (void)state;
@@ -359,11 +383,13 @@ static void test_newer_fields(void **state)
     size = command_encode(&c, data, sizeof data);
     judge_newer(data, size, COMMAND_PAGE_SET);
 
-    c = command_sample(COMMAND_DENY_REMOVE);
+    c = command_sample(COMMAND_ORDER_REFUND);
     c.author.from = STR_LITERAL("::1");
+    c.omitted = COMMAND_FIELD_RESTOCK;
     size = command_encode(&c, data, sizeof data);
-    data[1 + 1 + 1 + 4] = 0x80; /* behind kind, nobody, nobody and the address */
-    judge_newer(data, size, COMMAND_DENY_REMOVE);
+    data[1 + 1 + 1 + 4 + 1] =
+        0x80; /* behind kind, nobody, nobody, the address and the first mask */
+    judge_newer(data, size, COMMAND_ORDER_REFUND);
 
     c = command_sample(COMMAND_ORDER_PLACE);
     c.order_place.price = (struct command_price){true, 700};
@@ -730,6 +756,7 @@ int main(void)
         cmocka_unit_test(test_sale_later_options),
         cmocka_unit_test(test_catalogue),
         cmocka_unit_test(test_author),
+        cmocka_unit_test(test_omitted_fields_are_in_the_head),
         cmocka_unit_test(test_newer_fields),
         cmocka_unit_test(test_mutations),
         cmocka_unit_test(test_out_of_range),
