@@ -42,6 +42,7 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
         .on_hand = shelf.on_hand,
         .stock_version = shelf.stock_version,
         .moved_ms = shelf.moved_ms,
+        .has_moved = sku_shelf_at(e, slot)->moved_index != 0,
         .floor = sku_shelf_at(e, slot)->floor,
         .low_units = sku_more_at(e, slot)->low_units,
         .oversell_allowance = s->oversell_allowance,

@@ -57,6 +57,7 @@ static const struct record_field sku[] = {
     {SKU("on_hand", on_hand, SHOW_PLAIN), .is_known = has_shelf},
     {SKU("stock_version", stock_version, SHOW_PLAIN), .is_known = has_shelf},
     {SKU("moved_at", moved_ms, SHOW_TIME), .is_known = has_shelf},
+    {SKU(NULL, has_moved, SHOW_PLAIN)},
     {SKU("floor", floor, SHOW_FILLED)},
 };
 ROWS(record_sku, holdfast__sku__descriptor, sku);

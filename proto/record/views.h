@@ -21,6 +21,7 @@ struct sku_view {
     int64_t shipped, on_hand;
     uint64_t stock_version;     /* changes whenever the shelf moves; 0: the format has no shelf */
     int64_t moved_ms;           /* when that was */
+    bool has_moved;             /* apart from what counts as a move of all shelves */
     int64_t floor;              /* carts cannot take `available` below it */
     int64_t low_units;          /* with so many available, or fewer, stock is low; 0: it never is */
     int64_t oversell_allowance; /* the largest that any offer of it has had */

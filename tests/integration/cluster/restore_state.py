@@ -37,7 +37,7 @@ class State(restore_apply.Applied):
         # Only --shipped-until needs the ledger, and only for a SKU that has withheld units.
         stock = pathlib.Path(self.cluster.path("stock.csv"))
         stock.write_text("sku,received\nA,10\n")
-        self.cluster.ctl("sku", "import", stock, status=REFUSED, says="2 more are held back")
+        self.cluster.ctl("sku", "import", stock, status=REFUSED, says="a higher total")
         stock.write_text("sku,stock\nN,5\n")
         self.cluster.ctl("sku", "import", stock, "--shipped-until", "now", status=UNREACHABLE, says="cannot be read")
         self.release(losses, "d")

@@ -45,7 +45,7 @@ class StockFiles(Case):
         for _ in range(3):  # the same step again and again, each time wanted
             e(OK, "sku", "import", "-", "--lower", stdin="sku,received\ng-1,2\n")
             self.assertEqual(units("g-1"), 2)
-            e(OK, "sku", "import", "-", "--reason", "found", stdin="sku,received\ng-1,5\n")
+            e(OK, "sku", "import", "-", "--reason", "found", stdin="sku,stock\ng-1,5\n")
             self.assertEqual(units("g-1"), 5)
         e(OK, "sku", "adjust", "g-1", 1)
         e(REFUSED, "sku", "import", "-", stdin="sku,received,add\ng-2,0,1\ng-1,0,5\n",
@@ -144,6 +144,22 @@ class StockFiles(Case):
         e(OK, "sku", "import", "-", "--dry-run", stdin=first, says="--lower")
         e(OK, "sku", "import", "-", "--lower", stdin=first)
         self.assertEqual(units(), 50)
+
+    def test_a_file_from_before_a_write_off(self):
+        """Totals give units only to SKUs that have never had any, also if all of them were written off."""
+        e = self.expect
+        e(OK, "sku", "put", "w-3")
+        e(OK, "sku", "import", "-", stdin="sku,title,received\nw-1,Mgu,5\nw-2,Cup,5\nw-3,Pan,0\n")
+        e(OK, "sku", "write-off", "w-1", 2)
+        e(OK, "sku", "write-off", "w-2", 5)
+
+        def skus():
+            return [(sku["title"], sku["available"]) for sku in (CLUSTER.ctl_json("sku", "get", f"w-{n}") for n in (1, 2, 3))]
+        _, said = e(REFUSED, "sku", "import", "-", stdin="sku,title,received\nw-1,Mug,5\nw-2,Cup,5\nw-3,Pan,4\n")
+        self.assertRegex(said, "line 2, 'w-1' has received 3 .* empty the cell .* sku adjust w-1 2\n.*line 3, .* adjust w-2 5\n")
+        self.assertEqual(skus(), [("Mgu", 3), ("Cup", 0), ("Pan", 0)])
+        e(OK, "sku", "import", "-", stdin="sku,title,received\nw-1,Mug,\nw-2,Cup,0\nw-3,Pan,4\n")
+        self.assertEqual(skus(), [("Mug", 3), ("Cup", 0), ("Pan", 4)])
 
     def test_what_is_no_product(self):
         """A SKU is there for good, so no note below the table may become one."""

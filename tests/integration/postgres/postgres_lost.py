@@ -113,7 +113,7 @@ def make_events(cluster):
     for _ in range(EVENTS_MAX // 50 + 1):
         cluster.deliveries = getattr(cluster, "deliveries", 0) + 1
         with tempfile.NamedTemporaryFile("w", suffix=".csv") as file:
-            file.write("sku,received\n" + "".join(f"part-{i},{cluster.deliveries}\n" for i in range(50)))
+            file.write("sku,stock\n" + "".join(f"part-{i},{cluster.deliveries}\n" for i in range(50)))
             file.flush()
             cluster.ctl("sku", "import", file.name)
         wait_persisted(cluster)

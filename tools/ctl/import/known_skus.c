@@ -65,6 +65,7 @@ enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_ind
                                      .shipped = s->shipped,
                                      .on_hand = s->on_hand,
                                      .moved_ms = s->moved_ms,
+                                     .has_moved = s->has_moved,
                                      .version = s->version,
                                      .stock_version = s->stock_version,
                                      .index = pages.page->index};

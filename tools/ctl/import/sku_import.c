@@ -7,7 +7,8 @@
  * A second run continues a broken one, because what differs is worked out anew. Commands of the broken
  * run may still arrive then, so each step has a key that is the same in every run.
  *
- * A total is reached as often as it is wanted: the key follows from SKU, total before and total after.
+ * A total gives units only to a SKU that has never had any. A count, or a lower total, is applied as often as it is wanted:
+ * the key follows from SKU, total before and total after.
  * If the cluster knows the key from an earlier import, it is read again, and what still differs is sent
  * under the next key.
  *

@@ -61,8 +61,7 @@ static void ask_next_row(struct question *q)
     while (!r->failed && r->next_row < m->file.count) {
         const struct stock_row *row = &m->file.rows[r->next_row++];
         q->sku = known_skus_find(&m->known, row->sku);
-        if (q->sku != NULL && q->sku->parts_count == 0 && row->state == STOCK_ROW_GOOD &&
-            (m->file.counts || (row->received.given && row->received.value > q->sku->received))) {
+        if (q->sku != NULL && q->sku->parts_count == 0 && row->state == STOCK_ROW_GOOD) {
             if (q->sku->withheld > 0 && m->shipped_until_ms != 0) {
                 q->held = (struct held_back){.after_ms = m->shipped_until_ms};
                 ask_page(q, "");
@@ -96,7 +95,7 @@ enum ctl_exit import_read_held_back(struct import *m)
 {
     free(m->held_back);
     m->held_back = check_calloc(m->known.count + 1, sizeof m->held_back[0]);
-    if (!m->is_restored || m->file.adds) {
+    if (!m->is_restored || !m->file.counts) {
         return CTL_OK;
     }
     uv_loop_t *loop = client_sync_loop(m->ctl->session);

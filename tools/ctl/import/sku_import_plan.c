@@ -200,14 +200,25 @@ static bool refuse_no_product(struct import *m, struct stock_row *row)
     return row->state == STOCK_ROW_BAD;
 }
 
-/* A total from before the restore includes the held-back units, and a later one does not. The file does not say which it is. */
+/* A write-off can have brought the total back to 0. */
+static bool has_had_units(const struct known_sku *sku)
+{
+    return sku != nullptr && (sku->received != 0 || sku->withheld != 0 || sku->has_moved);
+}
+
+/* A higher total may include a delivery. It may also be older than a write-off, a refund or a restore, whose units it would put
+ * on sale. The file does not say which. */
 static void refuse_higher_total(struct import *m, const struct change *c)
 {
-    stock_row_fault(&m->file, c->row,
-                    "'%s' has received %" PRId64 " units, and %" PRId64
-                    " more are held back for lost orders: a higher total could put them on sale. "
-                    "Export a new file and enter new units in the column add",
-                    c->now->id, c->before, import_held_back(m, c->now));
+    stock_row_fault(
+        &m->file, c->row,
+        "'%s' has received %" PRId64 " units, but the file says %" PRId64
+        ": a higher total could put units on sale that were written off or are held back. To "
+        "leave the stock unchanged, empty the cell in the column received. If units have "
+        "arrived, enter them in the column add of a new export, or run holdfastctl sku adjust "
+        "%s %" PRId64,
+        c->now->id, c->before, c->row->received.value, shell_word(c->now->id),
+        c->row->received.value - c->before);
 }
 
 /* Orders hold some of the units that the row takes away. */
@@ -270,7 +281,7 @@ static void plan_row(struct import *m, struct stock_row *row)
         plan_addition(m, &c);
     } else if (m->file.counts) {
         import_plan_count(m, &c);
-    } else if (import_held_back(m, now) > 0) {
+    } else if (row->received.given && row->received.value > before && has_had_units(now)) {
         refuse_higher_total(m, &c);
         return;
     } else {

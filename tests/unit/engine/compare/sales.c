@@ -20,6 +20,7 @@ void compare_sku(struct run *r, int i)
     EXPECT(r, v.shipped == shelf.shipped && v.on_hand == shelf.on_hand, "shelf");
     EXPECT(r, v.stock_version == shelf.last_move.index, "stock version");
     EXPECT(r, v.moved_ms == shelf.last_move.time && v.floor == s->floor, "shelf");
+    EXPECT(r, v.has_moved == (s->last_move.index != 0), "shelf");
     EXPECT(r, s->has_parts || v.available >= -v.oversell_allowance, "oversold");
     EXPECT(r, v.parts.count == (s->has_parts ? s->parts_count : 0), "parts");
     for (uint32_t p = 0; p < v.parts.count; p++) {
