@@ -200,6 +200,34 @@ def amounts(s):
     assert reported["refunded_amount"] == 750, reported
 
 
+def typed_amounts(s):
+    """A whole number that a person types has two meanings. That of a script is in minor units."""
+    def at_terminal(command, *shell):
+        return Terminal([*shell, s.cluster.holdfastctl, *command.split()], s.cluster.ctl_environment()).finish()
+
+    def price():
+        return s.json("manager", "sale get typed")["offers"][0]["unit_price"]
+
+    sale = "sale put typed --opens now --closes +1h --offer programme"
+    for accepted, minor_units in (("=149 --currency JPY", 149), ("=0 --currency EUR", 0), ("=148 -o json", 148),
+                                  ("=149.00", 14900)):
+        assert at_terminal(sale + accepted)[0] == 0 and price() == minor_units, accepted
+    order = s.json("gateway", "order place typed --user tim --line programme")["order_id"]
+    s.run("finance", f"order pay {order}")
+    before = s.json("support", f"order get {order}")
+    for command, spellings in ((sale + "=149,max=2", "149.00 or 1.49"), (sale + "=5 --currency KWD", "5.000 or 0.005"),
+                               (f"order refund {order} --amount 20", "20.00 or 0.20"),
+                               (f"order pay {order} --amount 149 --currency EUR", "149.00 or 1.49"),
+                               (f"order set {order} --extra Voucher=-5", "-5.00 or -0.05"),
+                               (f"order exchange {order} --line m --price m=12", "12.00 or 0.12"),
+                               ("order place typed --user ulf --line programme --extra Delivery=4", "4.00 or 0.04"),
+                               ("payment refunded ch_gus --total 7 --currency EUR", "7.00 or 0.07")):
+        status, said = at_terminal(command)
+        assert status == USAGE and f"write {spellings}." in said, (command, said)
+    assert price() == 14900 and s.json("support", f"order get {order}") == before
+    assert at_terminal(sale + "=147", "sh", "-c", '"$0" "$@"; exit $?')[0] == 0 and price() == 147
+
+
 def repeated_options(s):
     for command, option, limit in (("order place shirts --user hal", "--line m", 16), ("sku put new", "--part m", 8),
                                    ("order place shirts --user hal --line m", "--extra a=1", 8),
@@ -235,7 +263,7 @@ def main(build):
         for sku in ("m", "silk", "kids", "programme"):
             c.stage.put_sku(sku, 100)
         s.run("manager", f"sale put shirts {OPEN} --offer m=2000 --offer silk=3000 --offer kids=1500")
-        for check in (extras, exchanges, parts, audit_log, amounts, repeated_options, hand_overs):
+        for check in (extras, exchanges, parts, audit_log, amounts, typed_amounts, repeated_options, hand_overs):
             check(s)
     print("ok")
 

@@ -1,9 +1,10 @@
 /* See money.h. Nothing is rounded or guessed: an amount with too many decimal places, or one that has two readings, is refused. */
 #include "tools/ctl/core/money.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
-
-#include "proto/record/currency.h"
+#include <unistd.h>
 
 enum ctl_exit money_find_currency(struct ctl *ctl, char code[static CURRENCY_SIZE + 1])
 {
@@ -21,20 +22,29 @@ enum ctl_exit money_find_currency(struct ctl *ctl, char code[static CURRENCY_SIZ
     return rv;
 }
 
+static enum ctl_exit resolve_currency(struct ctl *ctl, const char *currency,
+                                      char code[static CURRENCY_SIZE + 1])
+{
+    if (currency == nullptr && parse_find(&ctl->arguments, "currency") != nullptr) {
+        currency = ctl_text(ctl, "currency");
+    }
+    if (currency == nullptr) {
+        return money_find_currency(ctl, code);
+    }
+    if (!currency_normalize(str_from(currency), code)) {
+        return ctl_usage(ctl, "the currency '%s' must be a three-letter code such as EUR",
+                         currency);
+    }
+    return CTL_OK;
+}
+
 enum ctl_exit money_convert(struct ctl *ctl, const char *text, const char *currency,
                             uint64_t *minor_units)
 {
     char code[CURRENCY_SIZE + 1] = "";
-    if (currency == NULL && parse_find(&ctl->arguments, "currency") != NULL) {
-        currency = ctl_text(ctl, "currency");
-    }
-    enum ctl_exit rv = currency == NULL ? money_find_currency(ctl, code) : CTL_OK;
+    enum ctl_exit rv = resolve_currency(ctl, currency, code);
     if (rv != CTL_OK) {
         return rv;
-    }
-    if (currency != NULL && !currency_normalize(str_from(currency), code)) {
-        return ctl_usage(ctl, "the currency '%s' must be a three-letter code such as EUR",
-                         currency);
     }
     const char *mark = strpbrk(text, ".,");
     int decimals = currency_decimals(code);
@@ -63,12 +73,52 @@ enum ctl_exit money_convert(struct ctl *ctl, const char *text, const char *curre
     return CTL_OK;
 }
 
+/* An interactive shell starts a process group for each command. The commands of a script stay in the script's group, even if the
+ * script runs at a terminal. */
+static bool was_typed(const struct ctl *ctl)
+{
+    return ctl_can_ask(ctl) && getpgrp() == getpid();
+}
+
+enum ctl_exit money_check_whole(struct ctl *ctl, int64_t number, const char *currency)
+{
+    if (number == 0 || !was_typed(ctl)) {
+        return CTL_OK;
+    }
+    char code[CURRENCY_SIZE + 1] = "";
+    enum ctl_exit rv = resolve_currency(ctl, currency, code);
+    if (rv != CTL_OK || currency_decimals(code) <= 0) {
+        return rv;
+    }
+    char minor[MONEY_TEXT_SIZE];
+    return ctl_usage(ctl,
+                     "the amount %" PRId64 " has two meanings in %s: write %" PRId64
+                     ".%0*d or %s. Nothing was changed",
+                     number, code, number, currency_decimals(code), 0,
+                     money_spell(number, code, minor));
+}
+
+const char *money_spell(int64_t amount, const char *currency, char out[static MONEY_TEXT_SIZE])
+{
+    if (currency == nullptr || strlen(currency) != CURRENCY_SIZE) {
+        snprintf(out, MONEY_TEXT_SIZE, "%" PRId64, amount);
+        return out;
+    }
+    (void)money_format(amount, currency, out);
+    out[strcspn(out, " ")] = '\0';
+    return out;
+}
+
 enum ctl_exit money_convert_options(struct ctl *ctl)
 {
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; rv == CTL_OK && i < ctl->arguments.count; i++) {
         struct ctl_value *v = &ctl->arguments.values[i];
-        if ((v->parameter->flags & CTL_MONEY) == 0 || !v->given || !parse_is_decimal(v->text)) {
+        if ((v->parameter->flags & CTL_MONEY) == 0 || !v->given) {
+            continue;
+        }
+        if (!parse_is_decimal(v->text)) {
+            rv = money_check_whole(ctl, (int64_t)v->u64, nullptr);
             continue;
         }
         rv = money_convert(ctl, v->text, NULL, &v->u64);

@@ -137,9 +137,8 @@ static const char *set_value(struct ctl_arguments *a, struct ctl_value *v, const
         if ((p->flags & CTL_MONEY) != 0 && parse_is_decimal(text)) {
             bounded = false; /* its value depends on the currency */
         } else if (!str_to_u64(str_from(text), &v->u64)) {
-            return (p->flags & CTL_MONEY) != 0
-                       ? "must be an amount such as 19.90, or 1990 in minor units"
-                       : "must be a whole number";
+            return (p->flags & CTL_MONEY) != 0 ? "must be an amount such as 19.90"
+                                               : "must be a whole number";
         }
         break;
     case CTL_I64:

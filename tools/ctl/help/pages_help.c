@@ -99,7 +99,7 @@ static void help_overview(struct text *t)
                     "  . .demo/env\n"
                     "  holdfastctl status\n"
                     "  holdfastctl sku put phone-x && holdfastctl sku adjust phone-x +100\n"
-                    "  holdfastctl sale put launch --currency EUR --offer phone-x=79900 --opens "
+                    "  holdfastctl sale put launch --currency EUR --offer phone-x=799.00 --opens "
                     "now --closes +1h\n"
                     "\nUsage:\n  holdfastctl COMMAND [operands] [options]\n\nCommands:\n");
     const char *last = "";

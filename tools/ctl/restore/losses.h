@@ -208,7 +208,11 @@ json_t *losses_add_step(json_t *row, const char *member, const char *format, ...
  * "holdfastctl". */
 void losses_add_command(json_t *row, const char *member, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* The same for `order VERB` of the row's order, with these options. is_new: a listed exchange creates that order. */
+/* The same for the member "command", with words that contain amounts. A person may paste the command, so it has decimals. The
+ * step has minor units, because the row's key follows from it and must match that in the saved lists of earlier releases. */
+void losses_add_command_with_amounts(json_t *row, const char *in_decimals,
+                                     const char *in_minor_units);
+/* As losses_add_command, for `order VERB` of the row's order, with these options. is_new: a listed exchange creates that order. */
 void losses_add_order_command(json_t *row, const char *verb, bool is_new, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 /* Takes the members of an audit entry that the row's command makes: "action" and its subject, which is "order" for orders and

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "tools/ctl/core/money.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -43,7 +44,7 @@ static const Holdfast__Offer *find_offer(const Holdfast__Sale *sale, const char 
 }
 
 static void write_offer(struct text *t, const struct sale_loss *s, const char *sku,
-                        const json_t *fields)
+                        const json_t *fields, const char *currency)
 {
     const Holdfast__Offer *present = find_offer(s->present, sku);
     const json_t *price = json_object_get(fields, "unit_price");
@@ -53,8 +54,9 @@ static void write_offer(struct text *t, const struct sale_loss *s, const char *s
         }
         return;
     }
-    text_appendf(t, " --offer=%s=%" PRId64, shell_word(sku),
-                 price != NULL ? (int64_t)json_integer_value(price) : present->unit_price);
+    char spelled[MONEY_TEXT_SIZE];
+    int64_t amount = price != NULL ? json_integer_value(price) : present->unit_price;
+    text_appendf(t, " --offer=%s=%s", shell_word(sku), money_spell(amount, currency, spelled));
     if (json_object_get(fields, "units_per_order_max") != NULL) {
         text_appendf(t, ",max=%" PRId64, losses_number(fields, "units_per_order_max"));
     }
@@ -100,7 +102,11 @@ static bool lower_allowance(const struct losses *l, struct sale_loss *s, const c
 /* Sets the row's command to the `sale put` that restores the definition, if that changed. */
 static void add_definition(json_t *row, const struct sale_loss *s)
 {
-    struct text offers = TEXT_INIT;
+    struct text offers = TEXT_INIT, typed = TEXT_INIT;
+    const char *currency = json_string_value(json_object_get(s->fields, "currency"));
+    if (currency == nullptr && s->present != nullptr) {
+        currency = s->present->currency;
+    }
     json_t *definition = json_copy(s->fields), *fields;
     const char *sku;
     json_object_del(definition, "paused");
@@ -111,24 +117,28 @@ static void add_definition(json_t *row, const struct sale_loss *s)
     }
     json_object_foreach(s->offers, sku, fields)
     {
-        write_offer(&offers, s, sku, fields);
+        write_offer(&offers, s, sku, fields, nullptr);
+        write_offer(&typed, s, sku, fields, currency);
     }
     if (json_object_size(definition) > 0) {
         char *json = json_dumps(definition, JSON_COMPACT);
         CHECK(json != NULL);
         json_object_set_new(row, "command",
                             json_sprintf("printf %%s %s | holdfastctl sale put --file -%s -- %s",
-                                         shell_word(json), text_cstring(&offers),
+                                         shell_word(json), text_cstring(&typed),
                                          shell_word(s->id)));
         free(json);
         json_t *step = losses_add_step(row, "steps", "sale put --file -%s -- %s",
                                        text_cstring(&offers), shell_word(s->id));
         json_object_set(step, "input", definition);
     } else if (offers.len > 0) {
-        losses_add_command(row, "command", "sale put%s -- %s", text_cstring(&offers),
-                           shell_word(s->id));
+        json_object_set_new(
+            row, "command",
+            json_sprintf("holdfastctl sale put%s -- %s", text_cstring(&typed), shell_word(s->id)));
+        losses_add_step(row, "steps", "sale put%s -- %s", text_cstring(&offers), shell_word(s->id));
     }
     json_decref(definition);
+    text_close(&typed);
     text_close(&offers);
 }
 

@@ -17,6 +17,7 @@
 
 #include "proto/record/order_text.h"
 #include "proto/recovery/held_back.h"
+#include "tools/ctl/core/money.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -213,22 +214,29 @@ static void write_adjustment(struct text *t, const struct losses *l, const struc
         release ? "" : "-", losses_number(x->taken, sku));
 }
 
+/* currency: see money_spell. */
+static void write_lines(struct text *t, const struct exchange *x, const char *currency)
+{
+    const json_t *lines = json_object_get(x->placed, "lines");
+    for (size_t i = 0; i < json_array_size(lines); i++) {
+        const json_t *line = json_array_get(lines, i);
+        text_appendf(t, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
+                     losses_number(line, "quantity"));
+        if (x->is_cart) {
+            char price[MONEY_TEXT_SIZE];
+            text_appendf(t, " --price=%s=%s", shell_word(losses_text(line, "sku")),
+                         money_spell(losses_number(line, "unit_price"), currency, price));
+        }
+    }
+}
+
 /* Adds the step of the exchange itself, and appends it to the shell command t. */
 static void add_exchange(json_t *row, struct text *t, const struct losses *l,
                          const struct exchange *x)
 {
-    const json_t *lines = json_object_get(x->placed, "lines");
     const char *user = losses_text(x->placed, "user");
-    struct text options = TEXT_INIT;
-    for (size_t i = 0; i < json_array_size(lines); i++) {
-        const json_t *line = json_array_get(lines, i);
-        text_appendf(&options, " --line=%s=%" PRId64, shell_word(losses_text(line, "sku")),
-                     losses_number(line, "quantity"));
-        if (x->is_cart) {
-            text_appendf(&options, " --price=%s=%" PRId64, shell_word(losses_text(line, "sku")),
-                         losses_number(line, "unit_price"));
-        }
-    }
+    struct text lines = TEXT_INIT, options = TEXT_INIT;
+    write_lines(&lines, x, nullptr);
     if (strcmp(user, losses_text(x->given, "user")) != 0) {
         text_appendf(&options, " --user=%s", shell_word(user));
     }
@@ -240,7 +248,8 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
     }
     text_appendf(&options, " --no-restock --idempotency-key %s",
                  losses_refund_key(l, x->given, "exchange", x->new_id));
-    json_t *step = losses_add_step(row, "steps", "order exchange %s%s", x->old_id, options.data);
+    json_t *step = losses_add_step(row, "steps", "order exchange %s%s%s", x->old_id,
+                                   text_cstring(&lines), options.data);
     json_object_set_new(step, "creates_order", json_string(x->new_id));
 
     bool is_followed = losses_find_event(l, x->new_id, "order.exchanged") != NULL ||
@@ -255,7 +264,9 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
     } else {
         text_appendf(t, "holdfastctl order exchange %s", x->old_id);
     }
+    write_lines(t, x, losses_text(x->placed, "currency"));
     text_appendf(t, "%s%s", options.data, is_followed ? " -o plain)" : "");
+    text_close(&lines);
     text_close(&options);
 }
 

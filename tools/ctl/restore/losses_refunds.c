@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "tools/ctl/core/money.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -71,9 +72,17 @@ static void add_total_command(struct losses *l, json_t *row, const struct platfo
     if (total->key != NULL) {
         text_appendf(&options, " --idempotency-key %s", total->key);
     }
-    losses_add_command(row, "command", "payment refunded --total %" PRId64 " --currency %s%s -- %s",
-                       total->amount, shell_word(total->currency), text_cstring(&options),
-                       shell_word(total->payment));
+    text_appendf(&options, " -- %s", shell_word(total->payment));
+    struct text typed = TEXT_INIT, step = TEXT_INIT;
+    char amount[MONEY_TEXT_SIZE];
+    text_appendf(&typed, "payment refunded --total %s --currency %s%s",
+                 money_spell(total->amount, total->currency, amount), shell_word(total->currency),
+                 text_cstring(&options));
+    text_appendf(&step, "payment refunded --total %" PRId64 " --currency %s%s", total->amount,
+                 shell_word(total->currency), text_cstring(&options));
+    losses_add_command_with_amounts(row, text_cstring(&typed), text_cstring(&step));
+    text_close(&typed);
+    text_close(&step);
     losses_expect(l, row,
                   json_pack("{s:s, s:s}", "action", "payment.refunded", "order", total->order));
     text_close(&options);
@@ -201,7 +210,9 @@ static bool is_goodwill(const json_t *event)
     return json_is_true(json_object_get(event, "goodwill"));
 }
 
-static void write_refund_options(struct text *t, const json_t *money, const json_t *units)
+/* currency: see money_spell. */
+static void write_refund_options(struct text *t, const json_t *money, const json_t *units,
+                                 const char *currency)
 {
     const json_t *lines = json_object_get(units, "lines");
     bool partial = losses_is_type(money, "order.partially_refunded"), has_units = false;
@@ -217,7 +228,9 @@ static void write_refund_options(struct text *t, const json_t *money, const json
         text_appendf(t, " --shipped");
     }
     if (partial || is_goodwill(money)) {
-        text_appendf(t, " --amount %" PRId64, losses_number(money, "refunded_now"));
+        char amount[MONEY_TEXT_SIZE];
+        text_appendf(t, " --amount %s",
+                     money_spell(losses_number(money, "refunded_now"), currency, amount));
     }
     if (losses_text(money, "reason")[0] != '\0') {
         text_appendf(t, " --reason=%s", shell_word(losses_text(money, "reason")));
@@ -230,16 +243,21 @@ static void write_refund_options(struct text *t, const json_t *money, const json
 static void add_refund_command(struct losses *l, json_t *row, const char *order,
                                const json_t *money, const json_t *units)
 {
-    struct text options = TEXT_INIT;
+    struct text words[] = {TEXT_INIT, TEXT_INIT};
+    const char *const currencies[] = {losses_text(money, "currency"), nullptr};
     char step[40];
     snprintf(step, sizeof step, "refund-%" PRId64, losses_number(money, "sequence"));
-    write_refund_options(&options, money, units);
-    losses_add_command(row, "command", "order refund %s%s --idempotency-key %s", order,
-                       text_cstring(&options), losses_refund_key(l, units, step, order));
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++) {
+        text_appendf(&words[i], "order refund %s", order);
+        write_refund_options(&words[i], money, units, currencies[i]);
+        text_appendf(&words[i], " --idempotency-key %s", losses_refund_key(l, units, step, order));
+    }
+    losses_add_command_with_amounts(row, text_cstring(&words[0]), text_cstring(&words[1]));
     losses_expect(l, row,
                   json_pack("{s:s, s:s, s:O}", "action", "order.refund", "order", order, "amount",
                             json_object_get(row, "amount")));
-    text_close(&options);
+    text_close(&words[0]);
+    text_close(&words[1]);
 }
 
 static bool is_restocked_by_clearing(const json_t *event)

@@ -69,6 +69,13 @@ void losses_add_command(json_t *row, const char *member, const char *format, ...
     json_decref(words);
 }
 
+void losses_add_command_with_amounts(json_t *row, const char *in_decimals,
+                                     const char *in_minor_units)
+{
+    append_to_command(row, "command", in_decimals);
+    losses_add_step(row, "steps", "%s", in_minor_units);
+}
+
 void losses_add_order_command(json_t *row, const char *verb, bool is_new, const char *format, ...)
 {
     va_list arguments;

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "proto/command/reply.h"
+#include "tools/ctl/core/money.h"
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/restore/losses.h"
 
@@ -63,18 +64,30 @@ static enum ctl_exit settle_deadline(struct losses *l, const char *id, const jso
     return CTL_OK;
 }
 
+/* currency: see money_spell. */
+static const char *write_extras_command(struct text *t, const char *id, const json_t *extras,
+                                        const char *currency)
+{
+    text_appendf(t, "order set %s%s", id, json_array_size(extras) == 0 ? " --extra ''" : "");
+    for (size_t i = 0; i < json_array_size(extras); i++) {
+        const json_t *extra = json_array_get(extras, i);
+        char amount[MONEY_TEXT_SIZE];
+        text_appendf(t, " --extra=%s=%s", shell_word(losses_text(extra, "label")),
+                     money_spell(losses_number(extra, "amount"), currency, amount));
+    }
+    return text_cstring(t);
+}
+
 static void list_extras(struct losses *l, const char *id, const json_t *event,
                         const Holdfast__Order *order)
 {
     const json_t *extras = json_object_get(event, "extras");
     bool same = json_array_size(extras) == order->n_extras;
-    struct text options = TEXT_INIT;
     for (size_t i = 0; i < json_array_size(extras); i++) {
         const char *label = losses_text(json_array_get(extras, i), "label");
         int64_t amount = losses_number(json_array_get(extras, i), "amount");
         same = same && strcmp(label, order->extras[i]->label) == 0 &&
                amount == order->extras[i]->amount;
-        text_appendf(&options, " --extra=%s=%" PRId64, shell_word(label), amount);
     }
     if (!same) {
         json_t *row = losses_add(l, "order_change", id, LOSS_MANUAL,
@@ -82,10 +95,13 @@ static void list_extras(struct losses *l, const char *id, const json_t *event,
         losses_set_change(row, "order.extras", "{s:o}", "extras",
                           extras != NULL ? json_deep_copy(extras) : json_array());
         losses_set_money(row, json_object_get(event, "amount"), json_object_get(event, "currency"));
-        losses_add_command(row, "command", "order set %s%s", id,
-                           options.len > 0 ? text_cstring(&options) : " --extra ''");
+        struct text typed = TEXT_INIT, step = TEXT_INIT;
+        losses_add_command_with_amounts(row,
+                                        write_extras_command(&typed, id, extras, order->currency),
+                                        write_extras_command(&step, id, extras, nullptr));
+        text_close(&typed);
+        text_close(&step);
     }
-    text_close(&options);
 }
 
 static void list_texts(struct losses *l, const char *id, const json_t *event,

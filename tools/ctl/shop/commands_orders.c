@@ -92,16 +92,16 @@ static const struct ctl_command rows[] = {
      "prices, and even an order that costs nothing must be confirmed with 'order pay'.",
      "holdfastctl order place launch --user alice --line phone-x\n"
      "holdfastctl order place launch --user alice --line phone-x=2 --idempotency-key cart-4711\n"
-     "holdfastctl order place launch --user alice --line phone-x --extra Delivery=490\n"
+     "holdfastctl order place launch --user alice --line phone-x --extra Delivery=4.90\n"
      "holdfastctl order place shop --user alice --line mug=2 --price mug=12.90\n",
      OPERANDS(SALE_OPERAND), OPTIONS(
        {"user", CTL_USER, "USER", "the buyer", .flags = CTL_REQUIRED},
        LINE_OPTION(CTL_REQUIRED, "order line: a SKU and its quantity (default: 1); repeatable"),
-       PRICE_OPTION("the price of one unit (12.90, or 1290 in minor units; default: 0)"),
+       PRICE_OPTION("the price of one unit (such as 12.90; default: 0)"),
        {"reference", CTL_ID, "TEXT",
         "the shop's own identifier for the order, such as a cart number"},
        {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer"},
-       EXTRA_OPTION("delivery, tax or a fee (4.90, or 490 in minor units); negative for a discount; repeatable")),
+       EXTRA_OPTION("delivery, tax or a fee (such as 4.90); negative for a discount; repeatable")),
      .role = CTL_WRITER, .run = order_place_run},
     {"order pay", "record a payment for an order",
      "Records a payment as if the payment platform had reported it. Pass the payment id as\n"
@@ -121,14 +121,14 @@ static const struct ctl_command rows[] = {
      "If the payment includes delivery, tax or a discount that the order does not have, pass\n"
      "all extras with --extra. They replace the extras of the order and change its total.",
      "holdfastctl order pay 00000G0008041 --idempotency-key evt-1\n"
-     "holdfastctl order pay 00000G0008041 --amount 79900 --currency EUR\n"
-     "holdfastctl order pay 00000G0008041 --idempotency-key evt-2 --extra Delivery=490\n",
+     "holdfastctl order pay 00000G0008041 --amount 799.00 --currency EUR\n"
+     "holdfastctl order pay 00000G0008041 --idempotency-key evt-2 --extra Delivery=4.90\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
-       {"amount", CTL_U64, "AMOUNT", "amount paid (4.90, or 490 in minor units); default: the order total",
+       {"amount", CTL_U64, "AMOUNT", "amount paid (such as 4.90); default: the order total",
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"currency", CTL_TEXT, "CODE",
         "ISO 4217 currency code, such as EUR; required with --amount"},
-       EXTRA_OPTION("an extra that was paid (4.90, or 490 in minor units); repeatable; '' for none"),
+       EXTRA_OPTION("an extra that was paid (such as 4.90); repeatable; '' for none"),
        {"accept-late", CTL_FLAG, NULL, "accept a late payment that the sale refuses"}),
      .role = CTL_WRITER, .run = order_pay_run},
     {"order cancel", "cancel an unpaid order",
@@ -149,7 +149,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl order replace 00000G0008041 --line phone-x --line case=2\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(CTL_REQUIRED, "order line: a SKU and its quantity (default: 1); repeatable"),
-       PRICE_OPTION("the price of one unit (12.90, or 1290 in minor units)"),
+       PRICE_OPTION("the price of one unit (such as 12.90)"),
        {"user", CTL_USER, "USER", "refuse unless the order belongs to this user"},
        {"reference", CTL_ID, "TEXT", "reference of the new order; default: same as the old order"},
        {"note", CTL_TEXT, "TEXT", "note of the new order; default: same as the old order"}),
@@ -206,12 +206,12 @@ static const struct ctl_command rows[] = {
      "are shipping it. Staff can still exchange it.",
      "holdfastctl order set 00000G0008041 --reference R-4711\n"
      "holdfastctl order set 00000G0008041 --note 'leave it with the neighbours'\n"
-     "holdfastctl order set 00000G0008041 --extra Delivery=490 --extra 'Voucher=-500'\n"
+     "holdfastctl order set 00000G0008041 --extra Delivery=4.90 --extra 'Voucher=-5.00'\n"
      "holdfastctl order set 00000G0008041 --exchanges closed\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        {"reference", CTL_TEXT, "TEXT", "the shop's own identifier for the order; '' removes it"},
        {"note", CTL_TEXT, "TEXT", "a note from the shop or the buyer; '' removes it"},
-       EXTRA_OPTION("an extra (4.90, or 490 in minor units); repeatable; replaces the current list; '' removes all"),
+       EXTRA_OPTION("an extra (such as 4.90); repeatable; replaces the current list; '' removes all"),
        {"exchanges", CTL_CHOICE, "STATE", "whether the buyer can exchange the order",
         .choices = "open|closed"}),
      .role = CTL_WRITER, .run = order_set_run},
@@ -271,7 +271,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(0, "refund only this SKU and quantity (default: 1); repeatable"),
-       {"amount", CTL_U64, "AMOUNT", "refund only this amount (4.90, or 490 in minor units)",
+       {"amount", CTL_U64, "AMOUNT", "refund only this amount (such as 4.90)",
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"restock", CTL_FLAG, NULL, "make the refunded units available again"},
        {"goodwill", CTL_FLAG, NULL, "do not deduct this --amount from a later return or exchange"},
@@ -326,9 +326,9 @@ static const struct ctl_command rows[] = {
      "restore. Repeating the command has no effect. It needs an admin credential.\n"
      "\n"
      "With --as-of, a later report can lower the total, for example after a won dispute.",
-     "holdfastctl payment refunded ch_81 --order 00000G0008041 --total 500 --currency EUR --as-of now\n",
+     "holdfastctl payment refunded ch_81 --order 00000G0008041 --total 5.00 --currency EUR --as-of now\n",
      OPERANDS({"PAYMENT", CTL_KEY, NULL, "payment id", .flags = CTL_REQUIRED}), OPTIONS(
-       {"total", CTL_U64, "AMOUNT", "sum of all its refunds and chargebacks (4.90, or 490 in minor units)",
+       {"total", CTL_U64, "AMOUNT", "sum of all its refunds and chargebacks (such as 4.90)",
         .max = INT64_MAX, .flags = CTL_REQUIRED | CTL_MONEY},
        {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR", .flags = CTL_REQUIRED},
        {"order", CTL_ORDER, "ORDER", "order that the payment was for"},

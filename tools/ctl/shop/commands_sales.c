@@ -73,7 +73,7 @@ static const struct ctl_command rows[] = {
      "flags and the file together specify everything that a new sale requires, they are\n"
      "treated as a complete definition: offers that are not listed are removed, and fields\n"
      "that the file omits are reset to their defaults.",
-     "holdfastctl sale put launch --currency EUR --offer phone-x=79900,max=2 --opens now --closes +1h\n"
+     "holdfastctl sale put launch --currency EUR --offer phone-x=799.00,max=2 --opens now --closes +1h\n"
      "holdfastctl sale put launch --offer phone-x=699.00\n"
      "holdfastctl sale put launch --file launch.json --expected-version 3\n"
      "holdfastctl sale put shop --catalogue --currency EUR\n",
@@ -82,7 +82,7 @@ static const struct ctl_command rows[] = {
        {"title", CTL_TEXT, "TEXT", "display title", .max = TITLE_SIZE_MAX},
        {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR"},
        {"offer", CTL_TEXT, "SKU=PRICE[,max=N][,oversell=N]",
-        "SKU and price (149.00, or 14900 in minor units); max: units per order; oversell: units "
+        "SKU and price (such as 149.00); max: units per order; oversell: units "
         "beyond stock; repeatable", .flags = CTL_REPEATED, .repeats_max = SALE_OFFERS_MAX},
        {"draft", CTL_FLAG, NULL,
         "accept no orders and show the sale only to API keys; --reset draft publishes it"},

@@ -37,13 +37,13 @@ static enum ctl_exit parse_price(struct ctl *ctl, const char *text,
     }
     if ((!is_decimal && !str_to_u64(str_from(amount), price)) || *price > UNIT_PRICE_MAX) {
         return ctl_usage(ctl,
-                         "'%s' for --price must be SKU=AMOUNT, with 0 to %lld minor units: "
-                         "mug=12.90 or mug=1290",
+                         "'%s' for --price must be SKU=AMOUNT, with 0 to %lld minor units, "
+                         "such as mug=12.90",
                          text, (long long)UNIT_PRICE_MAX);
     }
     /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): an empty amount was refused */
     *sku = (struct str){text, (uint32_t)(equals - text)};
-    return CTL_OK;
+    return is_decimal ? CTL_OK : money_check_whole(ctl, (int64_t)*price, nullptr);
 }
 
 /* A price applies to all order lines of its SKU. */
@@ -127,8 +127,8 @@ static enum ctl_exit read_extra(struct ctl *ctl, const char *text, struct extra 
     if ((!is_decimal && !str_to_u64(str_from(amount), &magnitude)) ||
         magnitude > EXTRA_AMOUNT_MAX) {
         return ctl_usage(ctl,
-                         "'%s' for --extra must be LABEL=AMOUNT, with at most %lld minor units: "
-                         "Delivery=4.90 or Voucher=-500",
+                         "'%s' for --extra must be LABEL=AMOUNT, with at most %lld minor units, "
+                         "such as Delivery=4.90 or Voucher=-5.00",
                          text, (long long)EXTRA_AMOUNT_MAX);
     }
     /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): an empty amount was refused */
@@ -138,7 +138,7 @@ static enum ctl_exit read_extra(struct ctl *ctl, const char *text, struct extra 
         return ctl_usage(ctl, "the label of '%s' for --extra must have 1 to %d bytes", text,
                          EXTRA_LABEL_SIZE_MAX);
     }
-    return CTL_OK;
+    return is_decimal ? CTL_OK : money_check_whole(ctl, out->amount, nullptr);
 }
 
 enum ctl_exit option_read_extras(struct ctl *ctl, struct extras *out)

@@ -138,7 +138,7 @@ static enum ctl_exit read_offers(struct wish *w)
 {
     enum ctl_exit rv = read_list(w, "offer", parse_offer,
                                  "SKU=PRICE[,max=UNITS][,oversell=UNITS], with a PRICE such as "
-                                 "149.00, or 14900 in minor units",
+                                 "149.00",
                                  "offers");
     const json_t *offers = json_object_get(w->flags, "offers");
     for (size_t i = 0; i < json_array_size(offers); i++) {
@@ -262,7 +262,7 @@ static json_t *lay_over(const struct wish *w, const Holdfast__Sale *present)
     return sale;
 }
 
-/* Converts the decimal prices of --offer by the currency that the sale will have. */
+/* Converts the decimal prices of --offer by the currency that the sale will have, and checks the others. */
 static enum ctl_exit convert_prices(const struct wish *w, json_t *document)
 {
     const char *currency = json_string_value(json_object_get(document, "currency"));
@@ -271,11 +271,12 @@ static enum ctl_exit convert_prices(const struct wish *w, json_t *document)
     enum ctl_exit rv = CTL_OK;
     for (size_t i = 0; rv == CTL_OK && currency != NULL && i < json_array_size(named); i++) {
         const char *sku = json_string_value(json_object_get(json_array_get(named, i), "sku"));
-        const char *text =
-            json_string_value(json_object_get(json_array_get(named, i), "unit_price"));
+        const json_t *given = json_object_get(json_array_get(named, i), "unit_price");
         uint64_t price = 0;
-        if (text != NULL) {
-            rv = money_convert(w->ctl, text, currency, &price);
+        if (!json_is_string(given)) {
+            rv = money_check_whole(w->ctl, json_integer_value(given), currency);
+        } else {
+            rv = money_convert(w->ctl, json_string_value(given), currency, &price);
             json_object_set_new(json_array_get(offers, find_offer(offers, sku)), "unit_price",
                                 ctl_json_u64(price));
         }
