@@ -9,6 +9,7 @@
 #include "engine/recovery/hold_older.h"
 #include "engine/recovery/withheld.h"
 #include "engine/sales/retention.h"
+#include "engine/shelf/order_shipped.h"
 #include "engine/shelf/shelf.h"
 #include "engine/turns/turns.h"
 #include "proto/format.h"
@@ -53,6 +54,7 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
     }
     CHECK(c->format_raise.format <= FORMAT_NEWEST); /* else batch_judge has ended the process */
     bool reports_parts = brings_rule(e, c, RULE_PARTIAL_RETURN_HAS_EVENT);
+    bool notes_shipments = brings_rule(e, c, RULE_UNRESTOCKED_UNITS_STAY);
     uint32_t excess_events = count_excess_events(e, c);
     bool can_grow = c->format_raise.makes_room && brings_rule(e, c, RULE_EVENTS_MAX_CAN_GROW) &&
                     excess_events <= LIMIT_VALUE_MAX - e->root->events_max;
@@ -89,6 +91,9 @@ enum result format_raise(struct engine *e, const struct command *c, struct reply
     s->format_ms = e->root->time_ms;
     if (excess_events > 0) {
         grow_event_queue(e, excess_events, r);
+    }
+    if (notes_shipments) {
+        shipments_note_earlier(e);
     }
     if (reports_parts) {
         payment_parts_tell(e);

@@ -32,6 +32,7 @@
 #include "engine/orders/order_settle.h"
 #include "engine/orders/order_update.h"
 #include "engine/recovery/hold.h"
+#include "engine/refunds/ambiguity.h"
 #include "engine/refunds/exchange_price.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/refunds/order_restock.h"
@@ -213,6 +214,26 @@ static void divide_shipped(const struct engine *e, struct exchange *x)
     }
 }
 
+/* A buyer gives back only unshipped units, and always restocks them. */
+static enum result check_meaning(const struct engine *e, const struct exchange *x, struct reply *r)
+{
+    if (x->by_buyer || !x->paid) {
+        return RESULT_OK;
+    }
+    struct plan p;
+    plan_nothing(e, x->old, &p);
+    for (uint32_t i = 0; i < p.count; i++) {
+        p.units[i] = p.left[i].quantity;
+        p.shipped[i] = x->returned_shipped[i];
+        for (uint32_t k = 0; k < x->q.count; k++) {
+            if (x->q.line[k].sku == p.left[i].sku) {
+                p.units[i] -= MIN(x->q.line[k].quantity, p.units[i]);
+            }
+        }
+    }
+    return ambiguity_check_units(e, x->command, x->old, &p, r);
+}
+
 /* Without restocking, only the units of SKUs that both orders have serve the new one. A kit that is gone has taken its parts. */
 static void set_gone_aside(const struct engine *e, struct exchange *x)
 {
@@ -260,6 +281,9 @@ static enum result make_request(struct engine *e, struct exchange *x, struct rep
     if (x->by_buyer && x->returns_shipped) { /* They would go on sale before they are back. */
         r->detail = EXCHANGE_ORDER_CLOSED;
         return RESULT_EXCHANGE_NOT_ALLOWED;
+    }
+    if ((refusal = check_meaning(e, x, r)) != RESULT_OK) {
+        return refusal;
     }
     exchange_compare_prices(e, x);
     if (x->paid && !x->command->order_exchange.restock) {

@@ -29,6 +29,7 @@
 #include "engine/orders/order_outdated.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/returnable.h"
+#include "engine/refunds/ambiguity.h"
 #include "engine/refunds/goodwill.h"
 #include "engine/refunds/order_restock.h"
 #include "engine/sales/eligibility.h"
@@ -49,18 +50,6 @@ void order_consume_units(struct engine *e, const struct demand_item *item, struc
     entry.change = -present - stock_consume(e, item->sku, item->held - present);
     if (entry.change != 0 && rule_in_force(e, RULE_STOCK_HAS_LEDGER)) {
         stock_add_entry(e, item->sku, &entry);
-    }
-}
-
-/* The stock that the units of a plan stand for. Where it changes what was received, each item is one entry of the ledger. */
-static void plan_demand(const struct engine *e, const struct plan *p, struct demand *out)
-{
-    out->count = 0;
-    for (uint32_t i = 0; i < p->count; i++) {
-        if (p->units[i] > 0) {
-            demand_hold_shipped(e, out, (struct order_line){p->left[i].sku, p->units[i], 0},
-                                p->shipped[i]);
-        }
     }
 }
 
@@ -478,6 +467,9 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     if (paid && plan_units(&p) > 0 && order_needs_confirmation(e, pair.units, c)) {
         order_reply(order_at(e, slot), r);
         return RESULT_ORDER_OUTDATED;
+    }
+    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK) {
+        return refusal;
     }
     uint32_t returnable = payment_to_return(e, slot);
     bool writes_off = paid && !c->order_refund.restock;

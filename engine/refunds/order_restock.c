@@ -16,6 +16,7 @@
 #include "engine/orders/order_details.h"
 #include "engine/orders/order_outdated.h"
 #include "engine/orders/order_settle.h"
+#include "engine/refunds/ambiguity.h"
 #include "engine/refunds/order_refund.h"
 #include "engine/sales/stock.h"
 #include "engine/shelf/shelf.h"
@@ -85,6 +86,9 @@ enum result order_restock(struct engine *e, const struct command *c, uint32_t sl
     if (order_needs_confirmation(e, pair.units, c)) {
         order_reply(order_at(e, slot), r);
         return RESULT_ORDER_OUTDATED;
+    }
+    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK) {
+        return refusal;
     }
     bool may_be_shipped = order_has_shipped(e, pair.units) || c->order_refund.shipped_first;
     int64_t steps = may_be_shipped ? 6 : 3; /* each can change `shipped`, too */

@@ -70,6 +70,17 @@ uint32_t plan_units(const struct plan *p)
     return units;
 }
 
+void plan_demand(const struct engine *e, const struct plan *p, struct demand *out)
+{
+    out->count = 0;
+    for (uint32_t i = 0; i < p->count; i++) {
+        if (p->units[i] > 0) {
+            demand_hold_shipped(e, out, (struct order_line){p->left[i].sku, p->units[i], 0},
+                                p->shipped[i]);
+        }
+    }
+}
+
 bool plan_has_shipped(const struct plan *p)
 {
     for (uint32_t i = 0; i < p->count; i++) {

@@ -2,6 +2,7 @@
 #ifndef ENGINE_REFUND_PLAN_H
 #define ENGINE_REFUND_PLAN_H
 
+#include "engine/orders/demand.h"
 #include "engine/refunds/unit_worth.h"
 
 /* Finds both orders of a pair from either. Returns RESULT_OK, or the refusal of an order that is not in memory. If the order with the units can
@@ -25,6 +26,8 @@ struct plan {
 void plan_nothing(const struct engine *e, uint32_t slot, struct plan *p);
 void plan_rest(const struct engine *e, uint32_t slot, struct plan *p);
 uint32_t plan_units(const struct plan *p);
+/* The stock that the units of a plan stand for. Where it changes what was received, each item is one entry of the ledger. */
+void plan_demand(const struct engine *e, const struct plan *p, struct demand *out);
 bool plan_has_shipped(const struct plan *p);
 /* What an ORDER_REFUND gives back, never more than is left: the units of one order of the pair, and the money of the other. */
 enum result plan_refund(const struct engine *e, const struct command *c, struct order_pair pair,

@@ -70,6 +70,30 @@ void order_lower_shipped(struct engine *e, uint32_t slot, const uint32_t *units,
     change_shipped(e, slot, units, -1, cause, c);
 }
 
+bool shipments_are_recorded(const struct engine *e)
+{
+    return scalars_at(e, 0)->first_shipment_event != 0;
+}
+
+void shipments_note_first(struct engine *e)
+{
+    if (rule_in_force(e, RULE_UNRESTOCKED_UNITS_STAY) && !shipments_are_recorded(e)) {
+        scalars_edit(e, 0)->first_shipment_event = e->root->event_next;
+        CHECK(shipments_are_recorded(e));
+    }
+}
+
+void shipments_note_earlier(struct engine *e)
+{
+    bool has_shipped = scalars_at(e, 0)->first_import_event != 0;
+    for (uint32_t sku = 1; !has_shipped && sku <= table_used(e, TABLE_SKU); sku++) {
+        has_shipped = sku_shelf_at(e, sku)->shipped > 0;
+    }
+    if (has_shipped) {
+        shipments_note_first(e);
+    }
+}
+
 void shipments_note_import(struct engine *e)
 {
     if (scalars_at(e, 0)->first_import_event == 0) {

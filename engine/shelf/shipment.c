@@ -157,6 +157,7 @@ enum result order_ship(struct engine *e, const struct command *c, struct reply *
         shipments_note_import(e);
     }
     if (c->kind == COMMAND_ORDER_SHIP) {
+        shipments_note_first(e);
         edit_details(e, slot)->exchanges_closed = 1;
         order_raise_shipped(e, slot, s.units,
                             c->order_ship.is_import ? SHIPMENT_IMPORT : SHIPMENT_SHIP, c);
@@ -193,6 +194,7 @@ enum result shipped_import(struct engine *e, const struct command *c, struct rep
     }
 
     /* Must succeed from here. */
+    shipments_note_first(e);
     shipments_note_import(e);
     stock_ship(e, sku, units);
     stock_retire(e, sku, 0, units);

@@ -86,8 +86,9 @@ struct scalars {
     /* When all shelves last counted as moved: see shelf/shelf.h; since format 9. */
     uint64_t shelves_moved_index;
     int64_t shelves_moved_ms;
-    uint64_t first_import_event; /* of a shipment: see shelf/order_shipped.h; since format 9 */
-    uint64_t reserved[43];
+    uint64_t first_import_event;   /* of a shipment: see shelf/order_shipped.h; since format 9 */
+    uint64_t first_shipment_event; /* see shipments_are_recorded; since format 10 */
+    uint64_t reserved[42];
 };
 _Static_assert(sizeof(struct scalars) == 512, "for ever the same");
 

@@ -492,12 +492,26 @@ STATE = (
                           "the refunded money that belongs to no units and is not goodwill"),
                     CURRENCY._replace(when="r->detail == AMBIGUOUS_AMOUNT")),
             cases={
+                "r->detail == AMBIGUOUS_UNSHIPPED && r->amount > 0":
+                    Says("This amount is all that the order has left, so the refund also gives back units that are not recorded "
+                         "as shipped.",
+                         "Leave out `amount`, and send `restock: true` to put all units on sale again, or `restock: false` to "
+                         "write them off. If the buyer keeps them, send `goodwill: true`.",
+                         "replace --amount with --restock to put all units on sale again, or with --no-restock to write them "
+                         "off; if the buyer keeps them, add --goodwill"),
+                "r->detail != AMBIGUOUS_AMOUNT && r->moved_units > 0":
+                    Says("The request gives back both shipped and unshipped units.",
+                         "Send `restock: true` if all of them are in your warehouse and can be sold, or `restock: false` to "
+                         "write all of them off. To treat them differently, send one request for each kind, with `lines` and "
+                         "`shipped`.",
+                         "add --restock if all of them are in your warehouse and can be sold, or --no-restock to write all of "
+                         "them off; or give each kind back separately, with --line and --shipped or --unshipped"),
                 "r->detail == AMBIGUOUS_RETURN":
                     Says("The exchange gives back units that have been shipped.",
                          "Send `restock: true` if they are back and can be sold, or `restock: false` if they are not.",
                          "add --restock if they are back and can be sold, or --no-restock if they are not"),
                 "r->detail == AMBIGUOUS_UNSHIPPED":
-                    Says("The refund gives back units that have not been shipped.",
+                    Says("The refund gives back units that are not recorded as shipped.",
                          "Send `restock: true` to put them on sale again, or `restock: false` to write them off.",
                          "add --restock to put them on sale again, or --no-restock to write them off"),
                 "r->detail == AMBIGUOUS_SHIPPED":

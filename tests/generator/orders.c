@@ -202,8 +202,20 @@ void make_description(struct generator *g, struct command *c)
     }
 }
 
+/* A request can leave out the fields that have their default value. */
+static void omit_defaults(struct generator *g, struct command *c, bool restock_is_default,
+                          bool shipped_first)
+{
+    if (restock_is_default && uses(g, 10, 3)) {
+        c->omitted |= COMMAND_FIELD_RESTOCK;
+    }
+    if (!shipped_first && uses(g, 10, 2)) {
+        c->omitted |= COMMAND_FIELD_SHIPPED;
+    }
+}
+
 /* It refunds money, some units, both, or all that is left. */
-void make_refund(struct generator *g, struct command *c)
+static void fill_refund(struct generator *g, struct command *c)
 {
     bool only_restocks = uses(g, 6, 6);
     struct order_view o = some_order(g, only_restocks ? 1u << ORDER_REFUNDED : PAID);
@@ -235,6 +247,12 @@ void make_refund(struct generator *g, struct command *c)
     }
 }
 
+void make_refund(struct generator *g, struct command *c)
+{
+    fill_refund(g, c);
+    omit_defaults(g, c, !c->order_refund.restock, c->order_refund.shipped_first);
+}
+
 /* The order lines of the order, some with another SKU or quantity, and sometimes one more or one less. */
 static uint8_t changed_lines(struct generator *g, const struct order_view *o,
                              struct command_line *lines)
@@ -257,7 +275,7 @@ static uint8_t changed_lines(struct generator *g, const struct order_view *o,
 }
 
 /* An exchange, a hand-over to another user, or both. */
-void make_exchange(struct generator *g, struct command *c)
+static void fill_exchange(struct generator *g, struct command *c)
 {
     struct order_view o = some_order(g, one_in(g, 5) ? UNPAID : PAID);
     struct order_view next;
@@ -283,6 +301,12 @@ void make_exchange(struct generator *g, struct command *c)
     if (c->order_exchange.lines_count == 0 || one_in(g, 6)) {
         c->order_exchange.user = some_user(g);
     }
+}
+
+void make_exchange(struct generator *g, struct command *c)
+{
+    fill_exchange(g, c);
+    omit_defaults(g, c, c->order_exchange.restock, c->order_exchange.shipped_first);
 }
 
 /* ---- repetitions ---- */

@@ -351,6 +351,11 @@ static void read_key(struct scenario *s, struct command *c)
                  (c->kind == COMMAND_ORDER_EXTEND && c->order_extend.extend_ms != 0);
     c->claims_version = (uint32_t)word_option_number(s, "checked", 0);
     c->is_repeated = word_option_number(s, "repeated", 0) != 0;
+    const char *omitted = word_option(s, "omit");
+    if (omitted != nullptr) {
+        c->omitted = (strstr(omitted, "restock") != nullptr ? COMMAND_FIELD_RESTOCK : 0) |
+                     (strstr(omitted, "shipped") != nullptr ? COMMAND_FIELD_SHIPPED : 0);
+    }
     c->is_booked = word_option_number(s, "booked", 0) != 0;
     int64_t oversold = word_option_number(s, "oversold", -1);
     c->states_oversold = oversold >= 0;

@@ -241,13 +241,14 @@ ORDERS = {
         [sets this field](../guides/exchanges.md#close-an-order-before-you-ship-it) to `true` or `false` with
         `PATCH /v1/orders/{order}`. Responses omit it while it is false. A [shipment](routes.md#ship-an-order) sets it too.
 
-        An exchange gives back the unshipped units of an order line first, or its shipped ones with `"shipped": true`. Shipped
-        units that stay in the new order stay shipped. A user cannot give back shipped units.
+        An exchange that gives back shipped units must state `restock`, and one that gives back a part of a partly shipped order
+        line must state `shipped`. Otherwise it is refused with [`AMBIGUOUS_REQUEST`](problems.md#ambiguous-request). Shipped
+        units that stay in the new order stay shipped. A user gives back only unshipped units, and needs neither field.
         """,
         problems="NOT_FOUND (order); for users FORBIDDEN, EXCHANGE_NOT_ALLOWED and SALE_PAUSED; PAYMENT_PENDING, "
                  "ORDER_NOT_EXCHANGEABLE (status, no units), ORDER_OUTDATED, NOT_FOUND (SKU), "
                  "ORDER_NOT_EXCHANGEABLE (no change), "
-                 "EXCHANGE_NOT_ALLOWED (free units), DENYLISTED "
+                 "AMBIGUOUS_REQUEST, EXCHANGE_NOT_ALLOWED (free units), DENYLISTED "
                  "(a user who asks, or the new owner), QUANTITY_LIMIT, ORDER_LIMIT_REACHED, SOLD_OUT, PRICE_DIFFERS, "
                  "BACKLOG_FULL, CAPACITY"),
     "refundOrder": Doc(
@@ -266,10 +267,12 @@ ORDERS = {
           with `REFUND_TOO_LARGE`.
         - After a price cut, earlier refunds can lower the refund of `lines`. The response then has a `deduction`, and you can
           prevent it by marking those refunds as [`goodwill`](../guides/refunds.md#goodwill).
-        - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
-          `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
-        - A refund takes the unshipped units of an order line first. For a return or a lost parcel, send `"shipped": true`.
-          Refunding shipped units lowers `shipped`. Without `restock`, it changes neither `on_hand` nor `missing`.
+        - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
+          and `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
+        - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a
+          part of a partly shipped order line must state `shipped`: `true` for a return or a lost parcel, and `false` for a
+          cancellation. Otherwise it is refused with [`AMBIGUOUS_REQUEST`](problems.md#ambiguous-request).
+        - Refunding shipped units lowers `shipped`. Writing them off changes neither `on_hand` nor `missing`.
         - You can restock a `refunded` order whose last refund wrote units off, as a full refund at the payment platform does.
           Send `lines` with `restock` and an `amount` of 0. The named units go back on sale, each at most once, and
           `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
@@ -281,7 +284,7 @@ ORDERS = {
         """,
         problems="IDEMPOTENCY_KEY_MISSING (with `lines` or `amount`), NOT_FOUND (order), ORDER_NOT_REFUNDABLE, "
                  "REFUND_TOO_LARGE (money), NOT_FOUND (SKU not in the order), REFUND_TOO_LARGE (units), ORDER_OUTDATED, "
-                 "BACKLOG_FULL",
+                 "AMBIGUOUS_REQUEST, BACKLOG_FULL",
         example=r"""
         ```sh
         curl -X POST -H "Authorization: Bearer $(cat $HOLDFAST_ADMIN_KEY_FILE)" -H 'Idempotency-Key: return-4711' \

@@ -236,7 +236,8 @@ ORDER_CHANGED: Fields = {"order_id!": "OrderId", "status!": "OrderStatus"}
 ORDER_VERSION_SHOWN = field(INT, "the order's version, which grows with each change; a replacement can start above 1")
 LINE_REFUNDED = field(INT, "the number of refunded or exchanged units")
 LINE_SHIPPED = field(INT, "the shipped units among those that the order still holds; absent if there are none")
-SHIPPED_FIRST = field(FLAG, "takes the shipped units of each order line first, instead of the unshipped ones", default=False)
+SHIPPED_FIRST = field(FLAG, "`true` takes the shipped units of each order line first, and `false` the unshipped ones. It is "
+                            "required for a part of an order line that has both")
 REMAINING = field(INT, "the units that the order has left to ship")
 MONEY: Fields = {
     "amount": field(INT, "the amount in minor units"),
@@ -558,8 +559,8 @@ SCHEMAS: dict[str, Schema] = {
         "user_id": field("UserName", "the owner of the new order; default: the present one"),
         "waive_difference": field(FLAG,
                                   "accepts units that cost more than those of a paid order, without a charge", default=False),
-        "restock": field(FLAG,
-                         "the returned units of a paid order go back on sale; with `false`, they leave the stock", default=True),
+        "restock": field(FLAG, "`true` puts the units that a paid order gives back on sale again, and `false` writes them off. "
+                               "It is required for shipped units, and otherwise `true` by default"),
         "shipped": SHIPPED_FIRST,
         "accept_outdated": ACCEPT_OUTDATED,
     }, "send `lines`, `user_id` or both") |
@@ -583,7 +584,9 @@ SCHEMAS: dict[str, Schema] = {
                         "refunds this much money, in minor units. With `lines`, it replaces their price. Without `lines`, it "
                         "must not be 0, and the units stay sold. Refunding all remaining money also refunds the units, unless "
                         "you set `goodwill`", minimum=0),
-        "restock": field(FLAG, "puts the refunded units back on sale; with `amount`, it needs `lines`", default=False),
+        "restock": field(FLAG, "`true` puts the refunded units back on sale, and `false` writes them off. It is required for "
+                               "backorders, and for unshipped units in a shop that records shipments. Otherwise it is `false` by "
+                               "default. With `amount`, `true` needs `lines`"),
         "shipped": SHIPPED_FIRST,
         "goodwill": field(FLAG, "the refund is not deducted from a later return or exchange, as long as enough of the payment "
                                 "remains. It needs `amount`, and cannot have `lines`", default=False),

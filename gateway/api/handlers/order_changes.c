@@ -8,6 +8,7 @@
 #include "gateway/api/sales/catalogue_check.h"
 #include "gateway/api/secrets.h"
 #include "gateway/api/upstream/upstream.h"
+#include "proto/format.h"
 
 static void put_change(struct json_writer *w, uint64_t order, const struct reply *r)
 {
@@ -83,6 +84,44 @@ void orders_replace(struct exchange *x)
     }
 }
 
+/* ---- what refunds and exchanges share ---- */
+
+static void read_unit_fields(struct json_fields *f, struct command *c, bool *restock, bool *shipped)
+{
+    if (!json_read_bool(f, "restock", false, restock)) {
+        c->omitted |= COMMAND_FIELD_RESTOCK;
+    }
+    if (!json_read_bool(f, "shipped", false, shipped)) {
+        c->omitted |= COMMAND_FIELD_SHIPPED;
+    }
+}
+
+/* The format in force, after the leader was asked for its status. */
+static uint32_t read_leader_format(const struct exchange *x, const Holdfast__Response *status)
+{
+    uint32_t heard = format_max(client_format(x->gateway->client), FORMAT_SERVED);
+    return upstream_is_there(status) ? format_max(heard, status->node_status->format) : heard;
+}
+
+/* Older formats do not know command.omitted, and the gateway hears of a raise only with its next poll. So it asks the leader
+ * before it drops the field, and `again` then handles the request once more. leader_format: 0 until the leader was asked. */
+static void submit_in_format(struct exchange *x, struct command *c, uint32_t leader_format,
+                             exchange_response_cb again, exchange_reply_cb done)
+{
+    uint32_t format = format_max(client_format(x->gateway->client), leader_format);
+    bool drops_field = c->omitted != 0 && command_format(c) > format;
+    if (drops_field && leader_format == 0) {
+        Holdfast__NodeStatus status = HOLDFAST__NODE_STATUS__INIT;
+        upstream_read(x, HOLDFAST__REQUEST__BODY_NODE_STATUS, &status,
+                      UPSTREAM_NEWEST | UPSTREAM_ALL, again);
+        return;
+    }
+    if (drops_field) {
+        c->omitted = 0;
+    }
+    upstream_submit(x, c, done);
+}
+
 /* ---- other units, or another user ---- */
 
 static void put_deduction(struct json_writer *w, const struct reply *r)
@@ -116,7 +155,9 @@ static void exchanged(struct exchange *x, const struct command *c, const struct 
     body_send(x, &w, 201);
 }
 
-void orders_exchange(struct exchange *x)
+static void exchange_again(struct exchange *x, const Holdfast__Response *status);
+
+static void exchange_in_format(struct exchange *x, uint32_t leader_format)
 {
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_EXCHANGE,
@@ -125,8 +166,7 @@ void orders_exchange(struct exchange *x)
                             &c.order_exchange.lines_count);
     json_read_user(&f, "user_id", false, &c.order_exchange.user);
     json_read_bool(&f, "waive_difference", false, &c.order_exchange.waive_difference);
-    json_read_bool(&f, "restock", false, &c.order_exchange.restock);
-    json_read_bool(&f, "shipped", false, &c.order_exchange.shipped_first);
+    read_unit_fields(&f, &c, &c.order_exchange.restock, &c.order_exchange.shipped_first);
     json_read_bool(&f, "accept_outdated", false, &c.order_exchange.accept_outdated);
     json_read_end(&f);
     if (c.order_exchange.lines_count == 0 && c.order_exchange.user.len == 0) {
@@ -134,9 +174,22 @@ void orders_exchange(struct exchange *x)
             f.fault, "", "lines",
             "Send `lines` (the units of the new order), `user_id` (its owner), or both.");
     }
-    if (body_is_good(x, &f) && may_send_lines(x, &c)) {
-        upstream_submit(x, &c, exchanged);
+    if (x->caller.role == ROLE_USER) {
+        c.omitted = 0; /* The engine asks buyers nothing. */
     }
+    if (body_is_good(x, &f) && may_send_lines(x, &c)) {
+        submit_in_format(x, &c, leader_format, exchange_again, exchanged);
+    }
+}
+
+static void exchange_again(struct exchange *x, const Holdfast__Response *status)
+{
+    exchange_in_format(x, read_leader_format(x, status));
+}
+
+void orders_exchange(struct exchange *x)
+{
+    exchange_in_format(x, 0);
 }
 
 /* ---- a later deadline ---- */
@@ -282,8 +335,7 @@ static void read_refund(struct json_fields *f, struct command *c)
     bool has_amount =
         json_read_int(f, "amount", false, has_lines ? 0 : 1, INT64_MAX, &c->order_refund.amount);
     c->order_refund.no_money = has_amount && c->order_refund.amount == 0;
-    json_read_bool(f, "restock", false, &c->order_refund.restock);
-    json_read_bool(f, "shipped", false, &c->order_refund.shipped_first);
+    read_unit_fields(f, c, &c->order_refund.restock, &c->order_refund.shipped_first);
     json_read_bool(f, "goodwill", false, &c->order_refund.goodwill);
     json_read_bool(f, "accept_outdated", false, &c->order_refund.accept_outdated);
     json_read_text(f, "reason", false, REASON_SIZE_MAX, &c->order_refund.reason);
@@ -298,7 +350,9 @@ static void read_refund(struct json_fields *f, struct command *c)
     }
 }
 
-void orders_refund(struct exchange *x)
+static void refund_again(struct exchange *x, const Holdfast__Response *status);
+
+static void refund_in_format(struct exchange *x, uint32_t leader_format)
 {
     struct json_fields f = body_read(x);
     struct command c = {.kind = COMMAND_ORDER_REFUND, .order_refund = {.order = x->order_id}};
@@ -312,6 +366,16 @@ void orders_refund(struct exchange *x)
                      "A partial refund requires an Idempotency-Key, because a retry without one "
                      "would refund again.");
     } else {
-        upstream_submit(x, &c, refunded);
+        submit_in_format(x, &c, leader_format, refund_again, refunded);
     }
+}
+
+static void refund_again(struct exchange *x, const Holdfast__Response *status)
+{
+    refund_in_format(x, read_leader_format(x, status));
+}
+
+void orders_refund(struct exchange *x)
+{
+    refund_in_format(x, 0);
 }

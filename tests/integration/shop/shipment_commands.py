@@ -8,7 +8,7 @@ from typing import Any
 
 import harness
 from cluster import Cluster
-from holdfastctl import REFUSED
+from holdfastctl import REFUSED, USAGE
 from terminal import Terminal
 
 BUILD = harness.build()
@@ -76,6 +76,38 @@ def test_returns_take_shipped_units(shop: Shop) -> None:
     assert shop.figure("cup", "shipped") == 0
 
 
+def test_requests_with_two_meanings(shop: Shop) -> None:
+    """The tests after this one run in format 10."""
+    def post(order: str, action: str, body: dict[str, Any], status: int) -> Any:
+        return shop.cluster.stage.expect(status, "POST", f"/v1/orders/{order}/{action}", body, who="admin", listener="admin",
+                                         key=f"{action}-{order}").json
+
+    shop.receive("cap", 9)
+    shop.receive("beret", 9)
+    early, unshipped, shipped, partly = (shop.sell("cap=2") for _ in range(4))
+    shop.ctl("order", "ship", shipped)
+    shop.ctl("order", "ship", partly, "--line", "cap")
+    post(early, "refund", {}, 200)
+    shop.cluster.raise_format()  # The gateway hears of it only with its next poll.
+    assert post(unshipped, "refund", {}, 409)["field"] == "restock"
+    cap, berets = [{"sku": "cap", "quantity": 1}], [{"sku": "beret", "quantity": 2}]
+    assert post(shipped, "exchange", {"lines": berets}, 409)["field"] == "restock"
+    problem = post(partly, "refund", {"lines": cap, "restock": True}, 409)
+    assert (problem["code"], problem["field"], problem["line"]) == ("AMBIGUOUS_REQUEST", "shipped", 1), problem
+    assert "both shipped and unshipped" in post(partly, "refund", {}, 409)["detail"]
+    shop.ctl("order", "refund", unshipped, status=REFUSED, says="--no-restock to write them off")
+    shop.ctl("order", "exchange", shipped, "--line", "beret", status=REFUSED, says="--restock if they are back")
+    shop.ctl("order", "exchange", partly, "--line", "cap", status=REFUSED, says="--unshipped to cancel")
+    shop.ctl("order", "refund", partly, "--restock", "--no-restock", status=USAGE, says="give either")
+    shop.ctl("order", "exchange", partly, "--line", "cap", "--shipped", "--unshipped", status=USAGE, says="give either")
+    assert (shop.figure("cap", "available"), shop.figure("cap", "on_hand")) == (1, 4)
+
+    post(unshipped, "refund", {"restock": True}, 200)
+    post(shipped, "exchange", {"lines": berets, "restock": False}, 201)
+    shop.ctl("order", "refund", partly, "--line", "cap", "--unshipped", "--no-restock")
+    assert [shop.figure("cap", name) for name in ("available", "on_hand", "shipped")] == [3, 3, 1]
+
+
 def test_the_advice_allows_the_shipment(shop: Shop) -> None:
     for sku in ("pen", "pot", "pot's lid"):
         shop.receive(sku, 4)
@@ -125,5 +157,5 @@ def test_top_shows_the_stock(shop: Shop) -> None:
 
 
 if __name__ == "__main__":
-    with Cluster(BUILD, nodes=1, gateway=False) as one_node:
+    with Cluster(BUILD, nodes=1) as one_node:
         harness.run_tests(globals(), Shop(one_node))

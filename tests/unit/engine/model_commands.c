@@ -97,6 +97,9 @@ static enum result raise_format(struct model *m, uint32_t format)
         m->awaits_withheld = m->index >= (1ull << 32) && !m->no_database;
         model_move_all_shelves(m, m->time);
     }
+    if (m->format < 10 && format >= 10) {
+        model_find_shipments(m);
+    }
     m->format = m->format < format ? format : m->format;
     if (to_3) {
         model_parts_tell(m);
@@ -577,7 +580,8 @@ static bool apply(struct model *m, uint32_t position, struct command *c, const v
     }
     bool leaves_key_free = (r->result == RESULT_INVALID && r->detail != 0) ||
                            r->result == RESULT_ORDER_OUTDATED || r->result == RESULT_NOT_ON_HAND ||
-                           r->result == RESULT_ORDER_NOT_SHIPPABLE;
+                           r->result == RESULT_ORDER_NOT_SHIPPABLE ||
+                           r->result == RESULT_AMBIGUOUS_REQUEST;
     if (!keyed || leaves_key_free || r->result == RESULT_BACKLOG_FULL ||
         r->result == RESULT_CAPACITY || r->result == RESULT_ARCHIVED ||
         r->result == RESULT_CLAIM_REQUIRED ||

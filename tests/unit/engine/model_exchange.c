@@ -289,6 +289,15 @@ static enum result check_user(struct model *m, const struct exchange *x, struct 
             return RESULT_EXCHANGE_NOT_ALLOWED;
         }
     }
+    uint32_t given[ORDER_LINES_MAX];
+    for (uint32_t i = 0; i < old->lines_count; i++) {
+        uint32_t held = old->lines[i].quantity - old->lines[i].refunded;
+        uint32_t wanted = model_units_held(o, old->lines[i].sku, &price);
+        given[i] = held > wanted ? held - wanted : 0;
+    }
+    if (!x->by_buyer && model_check_meaning(m, x->command, old, given, r) != RESULT_OK) {
+        return RESULT_AMBIGUOUS_REQUEST;
+    }
     if (m->format >= 7 && x->by_buyer && adds_gifts(m, x) &&
         (!model_is_open_to(m, o) || m->sales[o->sale].now.free_orders_wait)) {
         m->reached[PATH_EXCHANGE_GIFTS]++;

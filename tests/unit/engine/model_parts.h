@@ -86,6 +86,12 @@ bool model_has_shipped(const struct model_order *o);
 /* How many of these units that an order line gives back are shipped ones. */
 uint32_t model_shipped_among(const struct model_order *o, uint32_t line, uint32_t units,
                              bool shipped_first);
+/* Call it at the raise to format 10. */
+void model_find_shipments(struct model *m);
+/* Refuses a refund or an exchange that needs a field which it left out. units: what each order line gives back. */
+enum result model_check_meaning(struct model *m, const struct command *c,
+                                const struct model_order *o, const uint32_t *units,
+                                struct reply *r);
 /* Raises (sign 1) or lowers (-1) the shipped units of each order line. Returns the event, or NULL if all are 0. */
 struct model_event *model_change_shipped(struct model *m, int order, const uint32_t *units,
                                          int sign, enum shipment_cause cause,

@@ -324,6 +324,9 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         !c->order_refund.accept_outdated && plan_units(&p) > 0) {
         return model_refuse_outdated(m, o, r);
     }
+    if ((refusal = model_check_meaning(m, c, holder, p.units, r)) != RESULT_OK) {
+        return refusal;
+    }
     struct plan missing = {0};
     struct model_units counted = {0};
     bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;
@@ -510,6 +513,12 @@ static enum result restock(struct model *m, int order, const struct command *c, 
     }
     if (model_row_is_suspect(m, holder) && !c->order_refund.accept_outdated) {
         return model_refuse_outdated(m, &m->orders[order], r);
+    }
+    for (uint32_t i = 0; i < holder->lines_count; i++) {
+        reopened.lines[i].shipped = holder->lines[i].consumed_shipped;
+    }
+    if ((refusal = model_check_meaning(m, c, &reopened, named.units, r)) != RESULT_OK) {
+        return refusal;
     }
     if (!model_room_beside_margin(
             m,

@@ -178,6 +178,7 @@ static void record_shipment(struct model *m, int order, const uint32_t *units,
         m->first_import_event = m->events_next;
     }
     if (c->kind == COMMAND_ORDER_SHIP) {
+        m->records_shipments = m->format >= 10;
         o->exchanges_closed = true;
         model_change_shipped(m, order, units, 1,
                              c->order_ship.is_import ? SHIPMENT_IMPORT : SHIPMENT_SHIP, c);
@@ -227,6 +228,78 @@ enum result model_order_ship(struct model *m, const struct command *c, struct re
     }
     record_shipment(m, order, units, c, r);
     return RESULT_OK;
+}
+
+void model_find_shipments(struct model *m)
+{
+    m->records_shipments = m->first_import_event != 0;
+    for (int sku = 0; sku < m->skus_count; sku++) {
+        if (!m->skus[sku].has_parts && shipped_units(m, sku) > 0) {
+            m->records_shipments = true;
+        }
+    }
+}
+
+/* ---- requests with two meanings ---- */
+
+static enum result check_shipped_is_clear(struct model *m, const struct command *c,
+                                          const struct model_order *o, const uint32_t *units,
+                                          struct reply *r)
+{
+    const struct command_line *named;
+    (void)command_lines(c, &named);
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        uint32_t held = o->lines[i].quantity - o->lines[i].refunded;
+        bool is_partly_shipped = o->lines[i].shipped > 0 && o->lines[i].shipped < held;
+        if (is_partly_shipped && units[i] > 0 && units[i] < held) {
+            r->line = 1;
+            while (model_find_sku(m, named[r->line - 1].sku) != o->lines[i].sku) {
+                r->line++;
+            }
+            r->detail = AMBIGUOUS_SHIPPED;
+            return RESULT_AMBIGUOUS_REQUEST;
+        }
+    }
+    return RESULT_OK;
+}
+
+enum result model_check_meaning(struct model *m, const struct command *c,
+                                const struct model_order *o, const uint32_t *units, struct reply *r)
+{
+    if ((c->omitted & COMMAND_FIELD_SHIPPED) != 0 &&
+        check_shipped_is_clear(m, c, o, units, r) != RESULT_OK) {
+        return RESULT_AMBIGUOUS_REQUEST;
+    }
+    if ((c->omitted & COMMAND_FIELD_RESTOCK) == 0 || o->status != ORDER_PAID) {
+        return RESULT_OK;
+    }
+    bool is_exchange = c->kind == COMMAND_ORDER_EXCHANGE;
+    bool shipped_first =
+        is_exchange ? c->order_exchange.shipped_first : c->order_refund.shipped_first;
+    struct model_units unshipped = {0};
+    uint32_t shipped = 0;
+    uint32_t all = 0;
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        uint32_t sent = model_shipped_among(o, i, units[i], shipped_first);
+        model_units_add(m, &unshipped, o->lines[i].sku, units[i] - sent);
+        shipped += sent;
+        all += units[i];
+    }
+    bool is_ambiguous = is_exchange && shipped > 0;
+    for (int part = 0; !is_exchange && part < m->skus_count; part++) {
+        int64_t missing = m->skus[part].missing;
+        if (unshipped.of[part] > missing &&
+            (m->records_shipments || model_available(m, part) + missing < 0)) {
+            is_ambiguous = true;
+        }
+    }
+    if (!is_ambiguous) {
+        return RESULT_OK;
+    }
+    r->detail = is_exchange ? AMBIGUOUS_RETURN : AMBIGUOUS_UNSHIPPED;
+    r->moved_units = shipped < all ? shipped : 0;
+    r->amount = is_exchange || c->order_refund.lines_count > 0 ? 0 : c->order_refund.amount;
+    return RESULT_AMBIGUOUS_REQUEST;
 }
 
 /* ---- orders that have left memory ---- */
@@ -286,6 +359,7 @@ enum result model_shipped_import(struct model *m, const struct command *c, struc
     if (m->first_import_event == 0) {
         m->first_import_event = m->events_next;
     }
+    m->records_shipments = m->format >= 10;
     s->imported += units;
     model_move_shelf(m, sku);
     model_add_stock_event(m, EVENT_STOCK_SHIPMENT_IMPORTED, sku)->stock.change = units;

@@ -243,9 +243,8 @@ static void add_exchange(json_t *row, struct text *t, const struct losses *l,
     if (!x->is_cart || !x->has_refund) {
         text_appendf(&options, " --waive-difference");
     }
-    if (losses_took_shipped_first(x->given, x->placed)) {
-        text_appendf(&options, " --shipped");
-    }
+    text_appendf(&options,
+                 losses_took_shipped_first(x->given, x->placed) ? " --shipped" : " --unshipped");
     text_appendf(&options, " --no-restock --idempotency-key %s",
                  losses_refund_key(l, x->given, "exchange", x->new_id));
     json_t *step = losses_add_step(row, "steps", "order exchange %s%s%s", x->old_id,

@@ -224,8 +224,11 @@ static void write_refund_options(struct text *t, const json_t *money, const json
                          losses_number(line, "refunded_now"));
         }
     }
-    if (has_units && losses_took_shipped_first(units, NULL)) {
-        text_appendf(t, " --shipped");
+    if (has_units) {
+        text_appendf(t, losses_took_shipped_first(units, NULL) ? " --shipped" : " --unshipped");
+    }
+    if (has_units || !partial) {
+        text_appendf(t, " --no-restock");
     }
     if (partial || is_goodwill(money)) {
         char amount[MONEY_TEXT_SIZE];

@@ -27,8 +27,11 @@
      .repeats_max = ORDER_LINES_MAX}
 #define ACCEPT_OUTDATED_OPTION \
     {"accept-outdated", CTL_FLAG, NULL, "confirm an order that may be outdated after 'persist accept-loss'"}
-#define SHIPPED_OPTION \
-    {"shipped", CTL_FLAG, NULL, "take back shipped units first, as for a return; default: unshipped units first"}
+#define UNIT_OPTIONS \
+    {"restock", CTL_FLAG, NULL, "put the units that the order gives back on sale again"}, \
+    {"no-restock", CTL_FLAG, NULL, "write these units off"}, \
+    {"shipped", CTL_FLAG, NULL, "take shipped units first, as for a return"}, \
+    {"unshipped", CTL_FLAG, NULL, "take unshipped units first, as for a cancellation"}
 #define EXTRA_OPTION(about) \
     {"extra", CTL_TEXT, "LABEL=AMOUNT", about, .flags = CTL_REPEATED, .repeats_max = EXTRAS_MAX}
 /* clang-format on */
@@ -167,6 +170,9 @@ static const struct ctl_command rows[] = {
      "your payment platform, unless you use the checkout service, which does that for you.\n"
      "More expensive units require --waive-difference.\n"
      "\n"
+     "Unshipped units go on sale again. Shipped units require --restock or --no-restock, and\n"
+     "a part of a partly shipped order line requires --shipped or --unshipped.\n"
+     "\n"
      "After a hand-over, the previous owner has none of the order's units. If --line omits\n"
      "some, the command names them in a warning and continues.",
      "holdfastctl order exchange 00000G0008041 --line shirt-l\n"
@@ -177,9 +183,7 @@ static const struct ctl_command rows[] = {
        PRICE_OPTION("the price of one unit of a new SKU; required if the order has prices"),
        {"user", CTL_USER, "USER", "hand the order to this user; default: its current owner"},
        {"waive-difference", CTL_FLAG, NULL, "accept more expensive units at no extra charge"},
-       {"no-restock", CTL_FLAG, NULL,
-        "do not make the units that a paid order gives back available again"},
-       SHIPPED_OPTION,
+       UNIT_OPTIONS,
        ACCEPT_OUTDATED_OPTION),
      .role = CTL_WRITER, .run = order_exchange_run},
     {"order extend", "extend the payment deadline of an order",
@@ -260,6 +264,10 @@ static const struct ctl_command rows[] = {
      "\n"
      "With both --line and --amount, the units are refunded for exactly that amount.\n"
      "\n"
+     "Without --restock, the units are written off. Backorders, and unshipped units in a shop\n"
+     "that records shipments, require --restock or --no-restock. A part of a partly shipped\n"
+     "order line requires --shipped or --unshipped.\n"
+     "\n"
      "The command reports what it deducts for earlier refunds. Mark compensation and refunded\n"
      "delivery charges with --goodwill, so that they are not deducted.\n"
      "\n"
@@ -268,14 +276,13 @@ static const struct ctl_command rows[] = {
      "That service pays nothing if the first word of --reason is 'manual'.",
      "holdfastctl order refund 00000G0008041 --restock --reason returned\n"
      "holdfastctl order refund 00000G0008041 --amount 20.00 --goodwill --reason scratch\n"
-     "holdfastctl order refund 00000G0008041 --line phone-x=1\n",
+     "holdfastctl order refund 00000G0008041 --line phone-x=1 --no-restock\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(0, "refund only this SKU and quantity (default: 1); repeatable"),
        {"amount", CTL_U64, "AMOUNT", "refund only this amount (such as 4.90)",
         .max = INT64_MAX, .flags = CTL_MONEY},
-       {"restock", CTL_FLAG, NULL, "make the refunded units available again"},
        {"goodwill", CTL_FLAG, NULL, "do not deduct this --amount from a later return or exchange"},
-       SHIPPED_OPTION,
+       UNIT_OPTIONS,
        ACCEPT_OUTDATED_OPTION,
        REASON_OPTION),
      .role = CTL_WRITER, .run = order_refund_run},

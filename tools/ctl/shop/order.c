@@ -432,6 +432,44 @@ enum ctl_exit order_replace_run(struct ctl *ctl)
     return rv == CTL_OK ? submit(ctl, &command) : rv;
 }
 
+/* Reads --restock and --shipped, and their opposites. If neither of a pair is given, its value stays. */
+static enum ctl_exit read_unit_options(struct ctl *ctl, struct command *c, bool *restock,
+                                       bool *shipped)
+{
+    if (ctl_given(ctl, "restock") && ctl_given(ctl, "no-restock")) {
+        return ctl_usage(ctl, "give either --restock or --no-restock");
+    }
+    if (ctl_given(ctl, "shipped") && ctl_given(ctl, "unshipped")) {
+        return ctl_usage(ctl, "give either --shipped or --unshipped");
+    }
+    if (ctl_given(ctl, "restock") || ctl_given(ctl, "no-restock")) {
+        *restock = ctl_given(ctl, "restock");
+    } else {
+        c->omitted |= COMMAND_FIELD_RESTOCK;
+    }
+    if (ctl_given(ctl, "shipped") || ctl_given(ctl, "unshipped")) {
+        *shipped = ctl_given(ctl, "shipped");
+    } else {
+        c->omitted |= COMMAND_FIELD_SHIPPED;
+    }
+    return CTL_OK;
+}
+
+/* Older formats do not know command.omitted. The leader is asked, because another node may not have applied a raise yet. */
+static enum ctl_exit fit_to_format(struct ctl *ctl, struct command *c)
+{
+    if (c->omitted == 0) {
+        return CTL_OK;
+    }
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv == CTL_OK && command_format(c) > response->node_status->format) {
+        c->omitted = 0;
+    }
+    ctl_free(response);
+    return rv;
+}
+
 static void say_who_refunds_difference(struct ctl *ctl, const char *money, bool replayed)
 {
     enum refunder refunder = sinks_find_refunder(ctl);
@@ -511,16 +549,20 @@ enum ctl_exit order_exchange_run(struct ctl *ctl)
     command.order_exchange.order = ctl_value(ctl, "ORDER")->u64;
     command.order_exchange.user = ctl_str(ctl, "user");
     command.order_exchange.waive_difference = ctl_given(ctl, "waive-difference");
-    command.order_exchange.restock = !ctl_given(ctl, "no-restock");
+    command.order_exchange.restock = true;
     command.order_exchange.accept_outdated = ctl_given(ctl, "accept-outdated");
-    command.order_exchange.shipped_first = ctl_given(ctl, "shipped");
     if (!ctl_given(ctl, "line") && !ctl_given(ctl, "user")) {
         return ctl_usage(ctl, "give the new units with --line, the new owner with --user, or both");
     }
     struct reply reply;
     enum ctl_exit rv =
         option_read_lines(ctl, command.order_exchange.lines, &command.order_exchange.lines_count);
+    if (rv == CTL_OK) {
+        rv = read_unit_options(ctl, &command, &command.order_exchange.restock,
+                               &command.order_exchange.shipped_first);
+    }
     rv = rv == CTL_OK ? ctl_open(ctl) : rv;
+    rv = rv == CTL_OK ? fit_to_format(ctl, &command) : rv;
     if (rv == CTL_OK && ctl_given(ctl, "user") && ctl_may(ctl, CREDENTIAL_READS_ORDERS)) {
         Holdfast__Response *response;
         const char *wrong;
@@ -601,11 +643,13 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
 {
     struct command command = {.kind = COMMAND_ORDER_REFUND};
     command.order_refund.order = ctl_value(ctl, "ORDER")->u64;
-    command.order_refund.restock = ctl_given(ctl, "restock");
     command.order_refund.reason = ctl_str(ctl, "reason");
     command.order_refund.goodwill = ctl_given(ctl, "goodwill");
     command.order_refund.accept_outdated = ctl_given(ctl, "accept-outdated");
-    command.order_refund.shipped_first = ctl_given(ctl, "shipped");
+    if (read_unit_options(ctl, &command, &command.order_refund.restock,
+                          &command.order_refund.shipped_first) != CTL_OK) {
+        return CTL_USAGE;
+    }
     if (command.order_refund.goodwill && (!ctl_given(ctl, "amount") || ctl_given(ctl, "line"))) {
         return ctl_usage(ctl, "--goodwill needs --amount, and cannot be combined with --line");
     }
@@ -621,6 +665,7 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
     enum ctl_exit rv =
         option_read_lines(ctl, command.order_refund.lines, &command.order_refund.lines_count);
     struct reply reply;
+    rv = rv == CTL_OK ? fit_to_format(ctl, &command) : rv;
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv == CTL_OK) {
         print_refund(ctl, &reply);
