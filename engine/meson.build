@@ -13,7 +13,7 @@ engine_sources = files(
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',
   'orders/demand.c', 'orders/gate.c', 'orders/order_extras.c',
   'refunds/exchange_price.c', 'refunds/order_exchange.c', 'refunds/order_refund.c', 'refunds/order_restock.c',
-  'refunds/ambiguity.c', 'refunds/refund_plan.c', 'refunds/unit_worth.c',
+  'refunds/ambiguity.c', 'refunds/refund_plan.c', 'refunds/unit_worth.c', 'refunds/unit_worth_older.c',
   'payments/payment.c', 'payments/payment_part.c', 'payments/payment_refund.c', 'payments/payment_regain.c',
   'payments/payment_check.c', 'payments/payment_older.c', 'payments/payment_settle.c',
   'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',

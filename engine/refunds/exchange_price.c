@@ -150,16 +150,14 @@ static void count_money(const struct engine *e, struct exchange *x, struct side 
         units[i] = x->q.held[i].quantity - units_staying(e, &x->q, x->q.held[i].sku);
     }
     const struct unit_worth worth = unit_worth_of(e, pair, units);
-    int64_t unrefunded = unit_worth_within(worth, worth.money_with_goodwill - worth.charges);
     int64_t unpaid = 0;
-    x->refunded = worth.paid - unrefunded;
+    x->refunded = worth.paid - worth.credit;
     if (x->by_buyer && is_gain(given, taken)) {
-        int64_t held = unit_worth_within(worth, worth.money_left - worth.charges);
-        unpaid = taken.price_today - smaller(held, worth.money_left);
+        unpaid = taken.price_today - worth.spendable;
     } else if (x->refunded > 0 && !costs_the_same) {
         /* Discounts and waivers move to the new units, as far as the price of the old ones goes. */
         unpaid = larger(taken.price - given.price, 0) +
-                 order_pair_paid_for(e, pair, smaller(taken.price, given.price)) - unrefunded;
+                 order_pair_paid_for(e, pair, smaller(taken.price, given.price)) - worth.credit;
     }
     x->profit = larger(x->profit, unpaid);
     if (x->command->order_exchange.waive_difference) {

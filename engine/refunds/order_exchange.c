@@ -433,9 +433,8 @@ static void exchange_paid(struct engine *e, struct exchange *x, struct reply *r)
     int64_t refund = difference - x->refunded;
     r->refunded_amount =
         order_refund_money(e, x->money, refund > 0 ? refund : 0, x->command->scope, REASON);
-    enum deduction reason =
-        order_money_held(e, x->money) == 0 ? DEDUCTION_NO_MONEY_LEFT : DEDUCTION_PRICE_CUT;
-    unit_worth_report_deduction(e, difference - r->refunded_amount, reason, r);
+    unit_worth_report_deduction(e, difference - r->refunded_amount, order_money_held(e, x->money),
+                                r);
 }
 
 enum result order_exchange(struct engine *e, const struct command *c, struct reply *r)

@@ -468,7 +468,8 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
         order_reply(order_at(e, slot), r);
         return RESULT_ORDER_OUTDATED;
     }
-    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK) {
+    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK ||
+        (refusal = plan_check_amount(e, &p, pair, r)) != RESULT_OK) {
         return refusal;
     }
     uint32_t returnable = payment_to_return(e, slot);
@@ -497,9 +498,7 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     payment_refunded(e, returnable, stock_changed_by(c, (struct str){"", 0}));
     order_reply(o, r);
     r->amount = p.amount;
-    enum deduction reason =
-        p.amount == p.amount_left ? DEDUCTION_NO_MONEY_LEFT : DEDUCTION_PRICE_CUT;
-    unit_worth_report_deduction(e, p.paid - p.amount, reason, r);
+    unit_worth_report_deduction(e, p.paid - p.amount, p.amount_left - p.amount, r);
     r->refunded_amount = rule_in_force(e, RULE_REFUNDS_ARE_SUMMED)
                              ? order_at(e, pair.money)->amount - p.amount_left + p.amount
                              : 0;

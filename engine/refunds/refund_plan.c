@@ -1,7 +1,7 @@
 /* A refund names order lines, an amount of money, both, or neither, which is everything.
  *
  * Without an amount, an order line gives back its price, less its share of the order's discounts. Charges such as delivery go
- * back with the last unit, or as an amount. After a price cut, the units that stay must remain paid for (unit_worth.c).
+ * back with the last unit, or as an amount. A fee that the shop has kept stays kept (unit_worth.c).
  *
  * Without that share, a buyer could return the discounted half of an order for its full price.
  * Charges are not divided, because holdfast cannot tell tax from delivery. */
@@ -127,10 +127,11 @@ static enum result plan_lines(const struct engine *e, const struct command *c,
         return RESULT_OK;
     }
     const struct unit_worth worth = unit_worth_of(e, pair, p->units);
-    p->amount = unit_worth_within(worth, worth.money_with_goodwill);
-    /* With the last unit all money: also that of units whose refund had failed. */
-    p->amount = p->whole || p->amount > p->amount_left ? p->amount_left : p->amount;
+    /* All remaining units get all remaining money, whatever an earlier refund was for. */
+    p->unassigned = !p->whole && worth.refund > 0 ? worth.unassigned : 0;
+    p->amount = worth.refund;
     p->paid = worth.paid;
+    p->whole = p->whole && p->amount == p->amount_left;
     return RESULT_OK;
 }
 
@@ -154,6 +155,19 @@ enum result plan_refund(const struct engine *e, const struct command *c, struct 
         p->amount = c->order_refund.amount;
     }
     return RESULT_OK;
+}
+
+enum result plan_check_amount(const struct engine *e, const struct plan *p, struct order_pair pair,
+                              struct reply *r)
+{
+    if (p->unassigned == 0) {
+        return RESULT_OK;
+    }
+    r->detail = AMBIGUOUS_AMOUNT;
+    r->amount = p->paid;
+    r->refunded_amount = p->unassigned;
+    memcpy(r->currency, order_at(e, pair.money)->currency, sizeof r->currency);
+    return RESULT_AMBIGUOUS_REQUEST;
 }
 
 void plan_part(const struct engine *e, const struct plan *p, struct order_pair pair, uint32_t slot,

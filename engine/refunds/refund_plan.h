@@ -17,7 +17,9 @@ struct plan {
     uint32_t units[ORDER_LINES_MAX];
     uint32_t shipped[ORDER_LINES_MAX]; /* of these units */
     int64_t amount, amount_left;
-    int64_t paid;   /* for the units, if the amount follows from them; else 0 */
+    int64_t paid; /* for the units, if the amount follows from them; else 0 */
+    int64_t
+        unassigned; /* refunded money that may have been for the units, so that the amount is in doubt */
     bool first;     /* nothing went back before */
     bool whole;     /* nothing is left afterwards */
     bool were_gone; /* the units have left the stock before, so they make up for no missing ones */
@@ -32,6 +34,9 @@ bool plan_has_shipped(const struct plan *p);
 /* What an ORDER_REFUND gives back, never more than is left: the units of one order of the pair, and the money of the other. */
 enum result plan_refund(const struct engine *e, const struct command *c, struct order_pair pair,
                         struct plan *p, struct reply *r);
+/* Refuses a plan whose amount is in doubt. */
+[[nodiscard]] enum result plan_check_amount(const struct engine *e, const struct plan *p,
+                                            struct order_pair pair, struct reply *r);
 /* The part of such a plan that concerns one order of a pair of two. */
 void plan_part(const struct engine *e, const struct plan *p, struct order_pair pair, uint32_t slot,
                struct plan *out);

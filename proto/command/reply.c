@@ -42,11 +42,18 @@ const char *payment_review_advice(enum payment_review review)
 
 const char *deduction_code(uint32_t deduction)
 {
+    if (deduction == DEDUCTION_EARLIER_REFUND) {
+        return "EARLIER_REFUND";
+    }
     return deduction == DEDUCTION_PRICE_CUT ? "PRICE_CUT" : "NO_MONEY_LEFT";
 }
 
 const char *deduction_explanation(uint32_t deduction)
 {
+    if (deduction == DEDUCTION_EARLIER_REFUND) {
+        return "An earlier refund named no units, and an exchange does not pay that money again. "
+               "If it was for something else, refund the deducted amount as goodwill.";
+    }
     if (deduction == DEDUCTION_PRICE_CUT) {
         return "The price of these units has fallen, and an earlier refund counts as that price "
                "cut. If it was for something else, refund the deducted amount as goodwill.";

@@ -124,8 +124,9 @@ const char *payment_review_advice(enum payment_review review); /* sentences; "" 
 
 /* The detail of a reply with a deducted_amount. Storage values. */
 enum deduction {
-    DEDUCTION_PRICE_CUT = 1,     /* earlier refunds have returned a fall of the units' price */
-    DEDUCTION_NO_MONEY_LEFT = 2, /* earlier refunds have left the order too little */
+    DEDUCTION_PRICE_CUT = 1,      /* earlier refunds count as a price cut; before format 10 */
+    DEDUCTION_NO_MONEY_LEFT = 2,  /* earlier refunds have left the order too little */
+    DEDUCTION_EARLIER_REFUND = 3, /* an exchange counts unassigned money; since format 10 */
 };
 const char *deduction_code(uint32_t deduction);        /* "PRICE_CUT" */
 const char *deduction_explanation(uint32_t deduction); /* sentences */

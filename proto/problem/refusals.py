@@ -630,7 +630,7 @@ STATE = (
             cause="The new units of an exchange cost more than those of the paid order. With a user token, the price must "
                   "stay the same, whether the order is paid or not. If the new units cost more today than was paid, a user "
                   "can [only swap one SKU for another](../guides/exchanges.md#let-buyers-exchange), without gaining units. "
-                  "`difference` includes what [refunds and discounts](payment-rules.md#exchanges-after-a-price-cut) leave "
+                  "`difference` includes what [refunds and discounts](payment-rules.md#exchanges-after-a-refund) leave "
                   "unpaid. Nothing was changed.",
             solution="The shop can repeat the exchange with a new key, and with `waive_difference` if the units cost more. A "
                      "user can [replace an unpaid order](routes.md#replace-an-unpaid-order) instead."),

@@ -2,6 +2,8 @@
  * compares them with the payment, after its discounts and refunds. */
 #include "tests/fairness/internal.h"
 
+#include "proto/format_rules.h"
+
 #define ROUNDING 6 /* minor units; each of three sums is rounded for discounts and for waivers */
 
 /* The share of the holder's prices that was paid, and neither discounted nor waived. */
@@ -22,6 +24,19 @@ static int64_t lower_price(const struct fairness *f, const struct holding *h,
     return today >= 0 ? smaller(today, line->unit_price) : line->unit_price;
 }
 
+/* Before format 10, a fall of the price is the only sign that a refund without units was for them. */
+static bool infers_price_cuts(const struct fairness *f)
+{
+    return !format_has_rule(engine_format(f->engine), RULE_LOOSE_REFUNDS_NEED_AMOUNT);
+}
+
+/* The price at which a unit must remain paid for. */
+static int64_t owed_price(const struct fairness *f, const struct holding *h,
+                          const struct held_line *line)
+{
+    return infers_price_cuts(f) ? lower_price(f, h, line) : line->unit_price;
+}
+
 /* The charges that belong to the units which the holder still has. */
 static double charges_share(const struct holding *money, const struct holding *holder)
 {
@@ -39,7 +54,7 @@ static double charges_share(const struct holding *money, const struct holding *h
 
 /* The prices in an exchange, before discounts. */
 struct trade {
-    int64_t staying, given; /* at their lower prices */
+    int64_t staying, given; /* at their owed prices */
     int64_t given_ordered;  /* at the prices of the order */
     int64_t given_today;    /* at today's prices, as far as they are on offer */
     int64_t taken;          /* at today's prices */
@@ -52,8 +67,8 @@ static struct trade read_trade(const struct fairness *f, const struct holding *a
     for (const struct held_line *l = before->lines; l < before->lines + before->count; l++) {
         const struct held_line *next = holding_find(after, name_str(&l->sku));
         int64_t staying = next != NULL && next->units <= l->units ? next->units : 0;
-        t.staying += lower_price(f, before, l) * staying;
-        t.given += lower_price(f, before, l) * (l->units - staying);
+        t.staying += owed_price(f, before, l) * staying;
+        t.given += owed_price(f, before, l) * (l->units - staying);
         t.given_today += larger(price_today(f->engine, before, l), 0) * (l->units - staying);
         t.given_ordered += l->unit_price * (l->units - staying);
     }
@@ -100,7 +115,12 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
     held = held > 0 ? held : 0;
     /* Charges such as tax do not make up for a price cut that was refunded. */
     double worth = held - charges_share(&money, &f->before);
-    worth = worth > share * (double)t.given ? worth : share * (double)t.given;
+    double least = infers_price_cuts(f) ? share * (double)t.given : 0;
+    worth = worth > least ? worth : least;
+    double with_goodwill = worth + (double)money.goodwill;
+    if (!infers_price_cuts(f)) { /* Goodwill can have returned the charges. */
+        worth = with_goodwill;
+    }
 
     if (command_is_of_user(&f->command) && gains_units(f, after)) {
         double paid = share * (double)t.given_ordered;
@@ -113,16 +133,16 @@ void money_check_exchange(struct fairness *f, const struct holding *after, int64
     bool is_even = t.taken == t.given_today && refunded == 0;
     if (!f->command.order_exchange.waive_difference && !is_even) {
         double gets = share * (double)smaller(t.taken, t.given_ordered) + (double)refunded;
-        require(f, VALUE_REFUNDED_MONEY, gets <= worth + (double)money.goodwill + ROUNDING,
+        require(f, VALUE_REFUNDED_MONEY, gets <= with_goodwill + ROUNDING,
                 "an exchange yields %.0f for units worth %.0f", gets, worth);
     }
 }
 
-static double lower_sum(const struct fairness *f, const struct holding *h)
+static double owed_sum(const struct fairness *f, const struct holding *h)
 {
     int64_t sum = 0;
     for (const struct held_line *l = h->lines; l < h->lines + h->count; l++) {
-        sum += lower_price(f, h, l) * l->units;
+        sum += owed_price(f, h, l) * l->units;
     }
     return (double)sum;
 }
@@ -132,11 +152,12 @@ void money_check_return(struct fairness *f, const struct holding *money,
                         int64_t refunded)
 {
     double share = paid_share(money, holder);
-    double worth = share * lower_sum(f, returned);
+    double worth = share * owed_sum(f, returned);
     bool rest_is_paid =
         (double)(money->amount - money->refunded) + (double)money->goodwill + ROUNDING >=
-        share * lower_sum(f, holder);
-    require(f, VALUE_RETURN, rest_is_paid || (double)refunded <= worth + ROUNDING,
+        share * owed_sum(f, holder);
+    double allowed = infers_price_cuts(f) ? worth + ROUNDING : 0; /* if the rest is unpaid */
+    require(f, VALUE_RETURN, rest_is_paid || (double)refunded <= allowed,
             "a return yields %" PRId64 " for units worth %.0f, and leaves the others unpaid",
             refunded, worth);
     require(f, VALUE_RETURN,
@@ -150,7 +171,7 @@ void money_check_return(struct fairness *f, const struct holding *money,
         paid += share * (double)(l->unit_price * l->units);
     }
     double spare = (double)(money->amount - money->refunded) + (double)money->goodwill -
-                   share * lower_sum(f, holder);
+                   share * owed_sum(f, holder);
     require(f, VALUE_RETURN, spare <= ROUNDING || (double)refunded + ROUNDING >= paid,
             "goodwill lowers a return from %.0f to %" PRId64, paid, refunded);
 }

@@ -201,6 +201,8 @@ static void check_refund(struct fairness *f, const struct reply *reply)
         returned.lines[returned.count++] = line;
     }
     money_check_return(f, &money, &holder, &returned, reply->amount);
+    /* The order has kept a fee if it stays paid without units. */
+    cost += holding_units(&holder) == 0 ? (double)money.charges : 0;
     require(f, VALUE_REFUND, (double)reply->amount <= cost + ROUNDING,
             "a refund returns %" PRId64 " for units that cost %.0f", reply->amount, cost);
 }

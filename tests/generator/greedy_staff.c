@@ -296,7 +296,7 @@ static uint32_t set_extras(struct generator *g, uint32_t features, struct comman
     return 1;
 }
 
-/* A buyer returns one unit. After an exchange, either order may be named. */
+/* A buyer returns one unit, sometimes for a fee. After an exchange, either order may be named. */
 static uint32_t refund_unit(struct generator *g, uint32_t features, struct command *out)
 {
     struct order_view o;
@@ -307,8 +307,12 @@ static uint32_t refund_unit(struct generator *g, uint32_t features, struct comma
     out->order_refund.order = o.paid_with != 0 && one_in(g, 2) ? o.paid_with : o.id;
     out->order_refund.restock = !one_in(g, 4);
     out->order_refund.lines_count = 1;
-    out->order_refund.lines[0].sku = o.lines[below(g, o.lines_count)].sku;
+    const struct line_view *line = &o.lines[below(g, o.lines_count)];
+    out->order_refund.lines[0].sku = line->sku;
     out->order_refund.lines[0].quantity = 1;
+    if (g->format >= 10 && one_in(g, 3)) {
+        out->order_refund.amount = line->unit_price / 2;
+    }
     return 1;
 }
 

@@ -261,12 +261,12 @@ ORDERS = {
 
         If you send both, the units are refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or
         to restock a unit whose money the payment platform has already returned. An order with a kept fee stays `paid` without
-        units. A later refund of the last unit without `amount` returns all remaining money, including kept fees.
+        units. A refund of the last unit without `amount` returns all remaining money except such fees.
 
         - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
           with `REFUND_TOO_LARGE`.
-        - After a price cut, earlier refunds can lower the refund of `lines`. The response then has a `deduction`, and you can
-          prevent it by marking those refunds as [`goodwill`](../guides/refunds.md#goodwill).
+        - [After a refund without units](payment-rules.md#after-a-refund-without-units) that was not marked as
+          [`goodwill`](../guides/refunds.md#goodwill), a refund of some units must state `amount`.
         - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
           and `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
         - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a

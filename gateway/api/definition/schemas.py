@@ -578,8 +578,7 @@ SCHEMAS: dict[str, Schema] = {
     "OrderRefund": body({
         "lines": field(LINES,
                        "refunds these units at their price less their share of the discounts, up to the money that remains. "
-                       "If you have already refunded a price cut, the amount can be lower. The units no longer count as sold "
-                       "or against the user's limits"),
+                       "The units no longer count as sold or against the user's limits"),
         "amount": field(INT,
                         "refunds this much money, in minor units. With `lines`, it replaces their price. Without `lines`, it "
                         "must not be 0, and the units stay sold. Refunding all remaining money also refunds the units, unless "
@@ -588,8 +587,8 @@ SCHEMAS: dict[str, Schema] = {
                                "backorders, and for unshipped units in a shop that records shipments. Otherwise it is `false` by "
                                "default. With `amount`, `true` needs `lines`"),
         "shipped": SHIPPED_FIRST,
-        "goodwill": field(FLAG, "the refund is not deducted from a later return or exchange, as long as enough of the payment "
-                                "remains. It needs `amount`, and cannot have `lines`", default=False),
+        "goodwill": field(FLAG, "the refund pays for no units, so it does not affect a later return or exchange, as long as "
+                                "enough of the payment remains. It needs `amount`, and cannot have `lines`", default=False),
         "accept_outdated": ACCEPT_OUTDATED,
         "reason": REASON,
     }),
@@ -621,8 +620,8 @@ SCHEMAS: dict[str, Schema] = {
     }),
     "Deduction": record({
         "amount!": field(INT, "how much less is refunded than was paid, in minor units"),
-        "reason!": field(TEXT, "`PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if "
-                               "nothing remains of the payment"),
+        "reason!": field(TEXT, "`NO_MONEY_LEFT` if nothing remains of the payment, or `EARLIER_REFUND` if an exchange counts a "
+                               "refund without units against the old units"),
         "detail!": field(TEXT, "an explanation for staff; its wording can change"),
     }),
     "OrderExtend": body({

@@ -9,7 +9,7 @@ import json
 import harness
 from clients.times import at
 from clusters.persisting import cluster_with_postgres, wait_persisted
-from holdfastctl import USAGE
+from holdfastctl import REFUSED, USAGE
 from skips import require_postgres
 from time_jump import DAY_MS, TimeJump
 
@@ -100,6 +100,23 @@ def test_payments_days_later_lift_the_denials(shop):
     assert shop.get("/v1/denylist")["items"] == []
     assert shop.rows(struck) == []
     shop.cluster.ctl("audit", "--postgres-url", shop.url)
+
+
+def test_format_10_asks_for_the_amount(shop):
+    """The platform refunds a shirt, and support takes it back."""
+    shop.cluster.raise_format()
+    shop.stage.put_sale("T", ["coat", "shirt"], closes_at=at(30 * 86400))
+    shop.cluster.ctl("sale", "put", "T", "--offer", "coat=10000", "--offer", "shirt=3000")
+    order = shop.cluster.ctl_json("order", "place", "T", "--user", "eve", "--line", "coat", "--line", "shirt=2")["order_id"]
+    shop.orders["eve"] = order
+    shop.post("eve", "pay", {"payment_id": "eve", "amount": 16000, "currency": "EUR"})
+    shop.cluster.ctl("payment", "refunded", "eve", "--total", "30.00", "--currency", "EUR")
+    asked = shop.post("eve", "refund", SHIRT, 409)
+    assert [asked[name] for name in ("code", "field", "amount", "unassigned_amount", "currency")] == [
+        "AMBIGUOUS_REQUEST", "amount", 3000, 3000, "EUR"], asked
+    shop.cluster.ctl("order", "refund", order, "--line", "shirt", status=REFUSED, says="add --amount")
+    assert shop.post("eve", "refund", {**SHIRT, "amount": 0})["refunded_amount"] == 3000
+    assert shop.cluster.ctl_json("order", "refund", order, "--line", "shirt")["refunded_now"] == 3000
 
 
 if __name__ == "__main__":

@@ -125,8 +125,12 @@ static void check_credit(struct sim_books *b, struct book_order *o, const struct
                   "its credit is not what the old units were worth");
     b->difference = smaller(worth(expected.surplus, first->goods - first->discounts, first->goods),
                             first->amount - first->refunded);
-    /* A price cut that earlier refunds have returned is not refunded again. */
-    if (format_has_rule(b->format, RULE_ONLY_HELD_MONEY_BUYS)) {
+    /* What earlier refunds have returned beyond the units that are gone is not refunded again; before format 10, only a price cut. */
+    if (format_has_rule(b->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT)) {
+        int64_t gone =
+            worth(first->goods - b->given_back, first->goods - first->discounts, first->goods);
+        b->difference_refunded = first->refunded - smaller(first->refunded, gone);
+    } else if (format_has_rule(b->format, RULE_ONLY_HELD_MONEY_BUYS)) {
         b->difference_refunded = smaller(first->refunded, b->price_cut);
     }
     if (expected.may_be_rounding) {

@@ -1,4 +1,5 @@
 /* Exchanges and hand-overs. The first order keeps the payment, and the newest one holds the units. */
+#include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
 
 enum result model_find_pair(struct model *m, int order, struct model_pair *out, struct reply *r)
@@ -216,11 +217,29 @@ static int64_t lower_sum(const struct model *m, const struct model_order *o)
     return sum;
 }
 
+int64_t model_paid_for_gone(const struct model *m, const struct model_order *money,
+                            const struct model_order *holder)
+{
+    int64_t gone = model_goods(money) - model_credit_for(holder, price_of(m, holder, false));
+    return gone > 0 ? model_paid_for(money, gone) : 0;
+}
+
+int64_t model_balance(const struct model *m, const struct model_order *money,
+                      const struct model_order *holder)
+{
+    int64_t unmarked = money->refunded - (int64_t)money->goodwill_amount;
+    return (unmarked > 0 ? unmarked : 0) - model_paid_for_gone(m, money, holder);
+}
+
 int64_t model_worth(const struct model *m, const struct model_order *money,
                     const struct model_order *holder, const struct model_order *given,
                     bool in_exchange)
 {
     int64_t paid = model_paid_for(money, model_credit_for(holder, price_of(m, given, false)));
+    if (format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT)) {
+        int64_t unassigned = in_exchange ? model_balance(m, money, holder) : 0;
+        return unassigned <= 0 ? paid : unassigned < paid ? paid - unassigned : 0;
+    }
     int64_t least = model_paid_for(money, model_credit_for(holder, lower_sum(m, given)));
     int64_t staying = model_credit_for(holder, lower_sum(m, holder) - lower_sum(m, given));
     int64_t held = model_credit_for(holder, price_of(m, holder, false));
@@ -361,13 +380,15 @@ static struct money count_money(const struct model *m, const struct exchange *x)
     const struct model_order *first = &m->orders[x->first];
     int64_t given = price_of(m, &both[0], false), taken = price_of(m, &both[1], true);
     int64_t paid = value_of(m, x, given);
-    int64_t staying = lower_sum(m, &m->orders[x->old]) - lower_sum(m, &both[0]);
+    bool knows_price_cuts = !format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT);
+    int64_t staying = knows_price_cuts ? lower_sum(m, &m->orders[x->old]) - lower_sum(m, &both[0])
+                                       : price_of(m, &m->orders[x->old], false) - given;
     int64_t held = first->amount - first->refunded - value_of(m, x, staying);
     int64_t worth = model_worth(m, first, &m->orders[x->old], &both[0], true);
     struct money money = {paid - worth, 0};
     if (x->by_buyer && gains_units(m, both)) {
         struct model_order unmarked = *first; /* goodwill buys no more units */
-        unmarked.goodwill_amount = 0;
+        unmarked.goodwill_amount = knows_price_cuts ? 0 : first->goodwill_amount;
         worth = model_worth(m, &unmarked, &m->orders[x->old], &both[0], true);
         money.unpaid = taken - (held < 0 ? 0 : held < worth ? held : worth);
     } else if (money.refunded > 0 && taken != price_of(m, &both[0], true)) {

@@ -122,7 +122,13 @@ bool model_payment_fits(const struct model *m, const struct model_order *o,
 int64_t model_credit_for(const struct model_order *o, int64_t price);
 /* The price less its share of the order's discounts. */
 int64_t model_paid_for(const struct model_order *o, int64_t price);
-/* What the money order has paid for the units of `given`, a part of the holder, less a price cut that was refunded. */
+/* What the money order has paid for the units that the holder no longer has. */
+int64_t model_paid_for_gone(const struct model *m, const struct model_order *money,
+                            const struct model_order *holder);
+/* Its refunds other than goodwill, less that figure: unassigned money if positive, and kept money if negative. */
+int64_t model_balance(const struct model *m, const struct model_order *money,
+                      const struct model_order *holder);
+/* What the money order has paid for the units of `given`, a part of the holder, less the refunds that count against them. */
 int64_t model_worth(const struct model *m, const struct model_order *money,
                     const struct model_order *holder, const struct model_order *given,
                     bool in_exchange);

@@ -28,6 +28,8 @@
     X(STRIKE_SPARED, "strike spared")                                                              \
     X(STRIKE_RECALLED, "strike recalled")                                                          \
     X(GOODWILL, "refund: goodwill")                                                                \
+    X(AMOUNT_ASKED, "refund: amount asked")                                                        \
+    X(FEE_KEPT, "refund: fee kept")                                                                \
     X(DEDUCTED, "refund: deduction")                                                               \
     X(HOLD_BEGUN, "payment: under way")                                                            \
     X(HOLD_ENDED, "payment: failed")                                                               \

@@ -96,6 +96,44 @@ static bool takes_shipped(const struct plan *p)
     return memcmp(p->shipped, none, sizeof none) != 0;
 }
 
+/* Whether earlier refunds have left more of their units' price in the order than rounding explains. */
+static bool has_kept_fee(const struct model *m, struct model_pair pair)
+{
+    const struct model_order *money = &m->orders[pair.money], *holder = &m->orders[pair.units];
+    bool has_discount = model_paid_for(money, model_goods(money)) < model_goods(money);
+    int64_t rounding = 0;
+    for (uint32_t i = 0; i < money->lines_count; i++) {
+        if (money != holder) {
+            rounding += 2 * (int64_t)money->lines[i].quantity;
+        } else if (has_discount) {
+            rounding += money->lines[i].refunded;
+        }
+    }
+    for (uint32_t i = 0; money != holder && i < holder->lines_count; i++) {
+        rounding += 2 * (int64_t)holder->lines[i].quantity;
+    }
+    return format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT) &&
+           model_balance(m, money, holder) < -rounding;
+}
+
+/* A refund of some units for their price is refused while an earlier refund may have been for them. */
+static enum result check_amount(struct model *m, struct model_pair pair, const struct plan *p,
+                                struct reply *r)
+{
+    const struct model_order *money = &m->orders[pair.money], *holder = &m->orders[pair.units];
+    int64_t unassigned = model_balance(m, money, holder);
+    if (!format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT) || p->paid == 0 ||
+        p->amount == 0 || plan_units(p) == model_order_units(holder) || unassigned <= 0) {
+        return RESULT_OK;
+    }
+    m->reached[PATH_AMOUNT_ASKED]++;
+    r->detail = AMBIGUOUS_AMOUNT;
+    r->amount = p->paid;
+    r->refunded_amount = unassigned;
+    memcpy(r->currency, money->currency, 4);
+    return RESULT_AMBIGUOUS_REQUEST;
+}
+
 static enum result make_plan(struct model *m, const struct command *c, struct model_pair pair,
                              struct plan *p, struct reply *r)
 {
@@ -118,6 +156,12 @@ static enum result make_plan(struct model *m, const struct command *c, struct mo
     } else if (by_line ? plan_units(p) == plan_units(&rest)
                        : p->amount == 0 || p->amount == rest.amount) {
         *p = rest;
+        int64_t without_fee = money->amount - model_paid_for_gone(m, money, holder);
+        if (by_line && has_kept_fee(m, pair) && without_fee < rest.amount) {
+            p->amount = without_fee;
+            p->whole = false;
+            m->reached[PATH_FEE_KEPT]++;
+        }
     } else if (by_line) {
         struct model_order given = *holder;
         int64_t price = 0;
@@ -144,8 +188,12 @@ void model_report_deduction(struct model *m, const struct model_order *money, in
 {
     if (amount > 0 && format_has_rule(m->format, RULE_REFUNDS_CAN_BE_GOODWILL)) {
         r->deducted_amount = amount;
-        r->detail =
-            money->refunded == money->amount ? DEDUCTION_NO_MONEY_LEFT : DEDUCTION_PRICE_CUT;
+        r->detail = format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT)
+                        ? DEDUCTION_EARLIER_REFUND
+                        : DEDUCTION_PRICE_CUT;
+        if (money->refunded == money->amount) {
+            r->detail = DEDUCTION_NO_MONEY_LEFT;
+        }
         m->reached[PATH_DEDUCTED]++;
     }
 }
@@ -324,7 +372,8 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         !c->order_refund.accept_outdated && plan_units(&p) > 0) {
         return model_refuse_outdated(m, o, r);
     }
-    if ((refusal = model_check_meaning(m, c, holder, p.units, r)) != RESULT_OK) {
+    if ((refusal = model_check_meaning(m, c, holder, p.units, r)) != RESULT_OK ||
+        (refusal = check_amount(m, pair, &p, r)) != RESULT_OK) {
         return refusal;
     }
     struct plan missing = {0};

@@ -259,8 +259,7 @@ static const struct ctl_command rows[] = {
      "Records a refund of everything that has not been refunded yet. For a partial refund,\n"
      "specify units with --line or an amount with --amount. The order keeps the status paid\n"
      "until it is fully refunded. Units are refunded less their share of any discounts.\n"
-     "If you have already refunded a price cut, the amount can be lower. Delivery and other\n"
-     "charges are refunded with the last unit.\n"
+     "Delivery and other charges are refunded with the last unit, but not a fee that you kept.\n"
      "\n"
      "With both --line and --amount, the units are refunded for exactly that amount.\n"
      "\n"
@@ -268,8 +267,8 @@ static const struct ctl_command rows[] = {
      "that records shipments, require --restock or --no-restock. A part of a partly shipped\n"
      "order line requires --shipped or --unshipped.\n"
      "\n"
-     "The command reports what it deducts for earlier refunds. Mark compensation and refunded\n"
-     "delivery charges with --goodwill, so that they are not deducted.\n"
+     "After a refund that named no units, a refund of some units needs --amount. To avoid that,\n"
+     "mark compensation and refunded delivery charges with --goodwill.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform, unless you use the checkout service, which does that for you.\n"
@@ -281,7 +280,7 @@ static const struct ctl_command rows[] = {
        LINE_OPTION(0, "refund only this SKU and quantity (default: 1); repeatable"),
        {"amount", CTL_U64, "AMOUNT", "refund only this amount (such as 4.90)",
         .max = INT64_MAX, .flags = CTL_MONEY},
-       {"goodwill", CTL_FLAG, NULL, "do not deduct this --amount from a later return or exchange"},
+       {"goodwill", CTL_FLAG, NULL, "this --amount pays for no units, as with compensation or a delivery charge"},
        UNIT_OPTIONS,
        ACCEPT_OUTDATED_OPTION,
        REASON_OPTION),
