@@ -60,12 +60,11 @@ bool restore_key_marks(const struct command *c)
     if (c->kind == COMMAND_PAYMENT_REPORT) {
         return str_equal(c->payment.event, restore_key_payment_event());
     }
-    if (c->kind == COMMAND_ORDER_EXCHANGE) {
+    if (c->kind == COMMAND_ORDER_EXCHANGE || c->kind == COMMAND_ORDER_SHIP) {
         return is_tool_key(c); /* The runbook lets staff choose the rest of this key. */
     }
     bool is_step = c->kind == COMMAND_STOCK_ADJUST || c->kind == COMMAND_STOCK_COUNT ||
-                   c->kind == COMMAND_ORDER_REFUND || c->kind == COMMAND_ORDER_SHIP ||
-                   c->kind == COMMAND_ORDER_UNSHIP;
+                   c->kind == COMMAND_ORDER_REFUND || c->kind == COMMAND_ORDER_UNSHIP;
     return is_step && is_step_key(c, "");
 }
 

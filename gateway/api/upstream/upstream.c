@@ -47,6 +47,11 @@ void upstream_answer_done(struct exchange *x, const struct command *c, const str
     response_send(x, 204);
 }
 
+static bool is_shipment(const void *command, size_t size)
+{
+    return size > 0 && command_kind_of(command, size) == COMMAND_ORDER_SHIP;
+}
+
 struct upstream_refusal upstream_explain(const struct gateway *g, enum client_outcome outcome,
                                          uint64_t retry_after_ms, const uint8_t *command,
                                          size_t command_size)
@@ -98,6 +103,11 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
                                       5000};
     } else if (outcome == CLIENT_MALFORMED && needs_newer_format(command, command_size)) {
         r = refusals[CLIENT_UNSUPPORTED];
+    } else if (outcome == CLIENT_ON_HOLD && is_shipment(command, command_size)) {
+        r.detail = "Nothing was shipped. The shop is recovering from an outage, and may have "
+                   "forgotten a shipment or refund of this order. Keep the parcel, and try again "
+                   "later with the same key. If it has already left, staff can record it with "
+                   "`imported`.";
     } else if (retry_after_ms > 0 &&
                (outcome == CLIENT_QUEUE_FULL || outcome == CLIENT_LOW_SPACE)) {
         r.retry_after_ms = retry_after_ms;

@@ -3,6 +3,7 @@
 
 #include "engine/state/status.h"
 #include "engine/views.h"
+#include "proto/credential.h"
 #include "server/group/beginning.h"
 
 static bool propose_reason(struct group *g, enum hold_reason reason)
@@ -17,6 +18,20 @@ bool hold_is_on(const struct group *g)
     return g->has_history_hold || engine_hold(g->engine) != HOLD_REASON_NONE;
 }
 
+/* A shipment permits a parcel to leave, and the cluster may have forgotten that the order was shipped or refunded. */
+static bool releases_parcel(const struct command *c)
+{
+    return c->kind == COMMAND_ORDER_SHIP && !c->is_repeated && !c->order_ship.is_import;
+}
+
+/* A count includes the lost deliveries, which the list of losses would add again. Only those who settle the losses know when it
+ * is safe. The gateway marks such a count by an API key as that of a program. */
+static bool is_warehouse_count(const struct command *c)
+{
+    return c->kind == COMMAND_STOCK_COUNT && credential_name_is_valid(c->author.credential) &&
+           credential_kind_of(c->author.credential.ptr) == CREDENTIAL_WAREHOUSE;
+}
+
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
 {
     if (!hold_is_on(g)) {
@@ -27,7 +42,8 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
                     (c->kind == COMMAND_ORDER_EXCHANGE && !c->is_repeated) ||
                     c->kind == COMMAND_LINE_ENTER;
     /* A lease could not expire. */
-    return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE;
+    return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE && !releases_parcel(c) &&
+           !is_warehouse_count(c);
 }
 
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)

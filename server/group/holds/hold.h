@@ -5,6 +5,8 @@
  * (two_histories.h). In the second case the leader acts before the state has the hold. While the hold is on:
  *
  *     commands   only those of staff are accepted, and none that reserves a unit, except an exchange that repeats a lost one
+ *     shipments  only those that record a parcel which has already left: imported ones, and repetitions of lost ones
+ *     counts     none by the warehouse
  *     time       batches carry the time at which the hold began
  *
  * An operator ends the hold with `cluster resume`, which calls hold_end.

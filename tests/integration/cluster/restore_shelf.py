@@ -4,9 +4,11 @@
 Usage: restore_shelf.py BUILD [NAME]...
 """
 import datetime
+import json
 import os
 import subprocess
 import uuid
+from typing import Any
 
 import harness
 from clusters.restorable_shop import Rows, Shop, open_shop, results
@@ -55,6 +57,22 @@ def run_in_shell(shop: Shop, losses: Rows) -> None:
                    stdout=subprocess.DEVNULL)
 
 
+def check_the_warehouse_waits(shop: Shop, unknown: str, repeated: str) -> None:
+    """Both orders have shipped units. The cluster knows that only of the second."""
+    def post(path: str, **body: object) -> Any:
+        return shop.cluster.stage.call("POST", path, body, who="warehouse", listener="admin", key=str(uuid.uuid4())).json
+
+    refusal = post(f"/v1/orders/{unknown}/ship")
+    assert refusal["code"] == "ON_HOLD" and "Keep the parcel" in refusal["detail"], refusal
+    assert post(f"/v1/orders/{repeated}/ship", imported=True)["code"] == "SHIPMENT_TOO_LARGE"
+    count = {"on_hand": 11, "stock_version": shop.ctl("sku", "get", "mug")["stock_version"]}
+    assert post("/v1/skus/mug/count", **count)["code"] == "ON_HOLD"
+    batch = post("/v1/stock/counts", counts=[{"key": "nightly", "sku": "mug", **count}])
+    assert "ON_HOLD" in json.dumps(batch), batch
+    credential = "--cluster-key-file", shop.cluster.link_keys.credential("warehouse/tom")
+    shop.cluster.ctl("sku", "count", "mug", "--on-hand", 11, "--yes", *credential, status=REFUSED, says="has not resumed")
+
+
 def check_restored_orders(uses_shell: bool) -> None:
     with open_shop() as shop:
         shop.ctl("sku", "put", "mug", "--floor", -20)
@@ -88,7 +106,8 @@ def check_restored_orders(uses_shell: bool) -> None:
         assert (shelves["mug"][0], shelves["hat"][0]) == (11, 7), shelves
 
         losses = restore(shop)
-        shop.cluster.ctl("order", "ship", late, status=REFUSED, says="SHIPMENT_TOO_LARGE")
+        shop.cluster.ctl("order", "ship", late, "--idempotency-key", "restore-again", status=REFUSED, says="SHIPMENT_TOO_LARGE")
+        check_the_warehouse_waits(shop, returned, late)
         manual = [row["id"] for row in losses if row["kind"] == "shipment" and row["action"] == "manual"]
         assert manual == [returned, disputed, new], losses
         assert not [row for row in losses if row["change"] == "order.exchanges_closed"], losses

@@ -9,6 +9,7 @@ import tempfile
 
 import harness
 import own_network
+from holdfastctl import REFUSED
 from private_pg import PrivatePostgres
 from skips import require_postgres
 
@@ -34,6 +35,7 @@ def check_shipments(shop: rollback.Shop) -> None:
         host.copy_backup("followed")
     with host.running():
         rollback.wait_for_advice(host)
+        host.ctl("order", "ship", waiting, status=REFUSED, says="is on hold")
     rollback.recover(shop, host)
 
     with host.running():
@@ -42,7 +44,8 @@ def check_shipments(shop: rollback.Shop) -> None:
             "cy": {}, "dan": {}, "eve": {"A": 1}}, rows
         (listed,) = [row for row in rows if row["details"].get("type") == "order.shipped"]
         assert listed["id"] == second and "do not ship these units again" in listed["description"], listed
-        host.ctl("order", "ship", second)
+        host.ctl("order", "ship", second, status=REFUSED, says=f"--idempotency-key restore-ship-{second}")
+        host.ctl("order", "ship", second, "--idempotency-key", f"restore-ship-{second}")
         host.resume()
         assert host.ctl_json("sku", "get", "A")["on_hand"] == rollback.UNITS - 4
         rollback.persist(host)

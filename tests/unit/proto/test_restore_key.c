@@ -29,6 +29,8 @@ static void test_only_published_keys_mark_a_command(void **state)
         {"k:ctl", "restore-12-retake-1-0123456789abcdef.2", COMMAND_STOCK_ADJUST, true},
         {"k:ctl", "restore-12-record-0123456789abcdef", COMMAND_STOCK_COUNT, true},
         {"k:ctl", "restore-fix", COMMAND_ORDER_EXCHANGE, true},
+        {"k:ctl", "restore-fix", COMMAND_ORDER_SHIP, true},
+        {"k:erp", "restore-fix", COMMAND_ORDER_SHIP, false},
         {"k:ctl", "restore-fix", COMMAND_STOCK_ADJUST, false},
         {"k:ctl", "restore-fix", COMMAND_STOCK_COUNT, false},
         {"k:ctl", "restore-2027-01-04", COMMAND_STOCK_ADJUST, false},

@@ -17,6 +17,7 @@
 #include "proto/command/command.h"
 #include "proto/format.h"
 #include "proto/record/new_id.h"
+#include "proto/record/order_id.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/host_config.h"
 #include "tools/ctl/core/outcome.h"
@@ -289,6 +290,19 @@ static enum ctl_exit refuse_for_format(struct ctl *ctl, uint32_t needed)
     return CTL_REFUSED;
 }
 
+static enum ctl_exit refuse_shipment_on_hold(struct ctl *ctl, uint64_t order)
+{
+    char id[ORDER_ID_TEXT_SIZE];
+    order_id_format(order, id);
+    ctl_print_problem(ctl, PROBLEM_ON_HOLD);
+    ctl_say("the cluster is on hold, and may have forgotten a shipment or refund of this order: "
+            "nothing was shipped");
+    ctl_hint("if the parcel is still here, keep it until selling has resumed");
+    ctl_hint("if it has already left: this command again, with --idempotency-key restore-ship-%s",
+             id);
+    return CTL_REFUSED;
+}
+
 /* Why a command got no reply. */
 enum ctl_exit ctl_explain_outcome(struct ctl *ctl, enum client_outcome outcome, struct str key)
 {
@@ -414,6 +428,9 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
     enum client_outcome outcome = client_sync_submit(ctl->session, command, ctl->timeout_ms, reply);
     if (needs_newer_format(ctl, command, outcome)) {
         return refuse_for_format(ctl, command_format(command));
+    }
+    if (outcome == CLIENT_ON_HOLD && command->kind == COMMAND_ORDER_SHIP) {
+        return refuse_shipment_on_hold(ctl, command->order_ship.order);
     }
     if (outcome != CLIENT_OK) {
         return ctl_explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});

@@ -277,9 +277,10 @@ static json_t *check_withheld(const struct apply *a, const struct apply_job *job
     }
     if (job->is_shipment && strcmp(losses_text(job->row, "kind"), "exchange") == 0 &&
         (a->is_on_hold || has_begun(a, job->row, ""))) {
-        return json_string(
-            "apply the exchange, and ship its new order with holdfastctl order ship; "
-            "--shipped is for an exchange that was left out, after the hold");
+        return json_string("apply the exchange, and ship its new order with holdfastctl order ship "
+                           "after the hold; "
+                           "--shipped is for an exchange that was left out, and also needs the "
+                           "hold to have ended");
     }
     return apply_check_withheld(a->withheld, job, apply_count_finished(&a->journal, job->name),
                                 is_done);

@@ -188,7 +188,8 @@ static void describe_change(json_t *row, const json_t *event)
         losses_describe(row, ", possibly for many orders; repeat the import of earlier shipments "
                              "before you ship or count");
     } else if (losses_is_type(event, "order.shipped")) {
-        losses_describe(row, "; do not ship these units again: record them with 'order ship', or "
+        losses_describe(row, "; do not ship these units again: record them with 'order ship' and "
+                             "an --idempotency-key that begins with restore-, or "
                              "count the SKU if both histories have shipped them");
     } else if (is_of_group(event, "payment.")) {
         losses_describe(
