@@ -10,6 +10,8 @@
 
 #include "engine/cluster/database.h"
 #include "engine/orders/order.h"
+#include "engine/recovery/hold.h"
+#include "engine/state/derived.h"
 #include "engine/state/status.h"
 
 #define GRACE_MS           2000 /* twice the longest wait of a client after BUSY */
@@ -45,6 +47,17 @@ void order_evict_step(struct engine *e)
         order_forget(e, slot);
     } else {
         order_evict_enqueue(e, slot);
+    }
+}
+
+void order_evict_if_idle(struct engine *e, uint32_t slot)
+{
+    CHECK(order_is_evictable(order_at(e, slot)));
+    /* During a hold, the grace period would never end. */
+    bool is_awaited =
+        e->root->time_ms < order_at(e, slot)->recalled_ms + GRACE_MS && !hold_freezes_state(e);
+    if (!is_awaited && is_persisted(e, slot)) {
+        order_forget(e, slot);
     }
 }
 

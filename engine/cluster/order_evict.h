@@ -10,5 +10,7 @@ void order_evict_enqueue(struct engine *e, uint32_t slot);
 int64_t order_evict_due_ms(const struct engine *e);
 /* Does a bounded part of the eviction of the first order in the queue. */
 void order_evict_step(struct engine *e);
+/* Evicts this recalled order although there is room, if its grace period is over and PostgreSQL has its last change. */
+void order_evict_if_idle(struct engine *e, uint32_t slot);
 
 #endif

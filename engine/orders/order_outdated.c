@@ -14,7 +14,7 @@
  *     exchange by the buyer              refused
  *     refund at the payment platform     records only the money (payment_refund.c)
  *     payment                            listed for a review if it may be the one that the row lacks (returnable.c)
- *     a row that cannot be loaded        counts as lost, like a row that is missing (order_recall.c)
+ *     a row that cannot be loaded        counts as lost, like a row that is missing (order_recall.c, recall_stock.c)
  *
  * Nothing else returns the units of a recalled order: it cannot be cancelled as a gift, and its sale cannot be cleared any more.
  * docs/internals/design/postgresql.md has the reasons. */

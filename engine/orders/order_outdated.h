@@ -15,7 +15,7 @@ bool order_may_be_outdated(const struct engine *e, uint32_t slot);
 bool order_needs_confirmation(const struct engine *e, uint32_t slot, const struct command *c);
 
 /* When an order that is being recalled leaves again unless it changes. One that may be outdated leaves within seconds, because it
- * may claim the sold units of a correct order, which cannot be recalled meanwhile. */
+ * may claim the sold units of a correct order. Before format 10, that one cannot be recalled meanwhile (recall_stock.c). */
 int64_t order_limit_stay(const struct engine *e, uint64_t id, int64_t due_ms);
 
 /* Call it before the order in this slot leaves memory. */

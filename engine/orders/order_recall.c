@@ -28,7 +28,6 @@
 #include "engine/orders/order_recall.h"
 
 #include "engine/cluster/order_evict.h"
-#include "engine/orders/demand.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
 #include "engine/orders/order_details.h"
@@ -36,6 +35,7 @@
 #include "engine/orders/order_outdated.h"
 #include "engine/orders/order_strike.h"
 #include "engine/orders/order_texts.h"
+#include "engine/orders/recall_stock.h"
 #include "engine/payments/returnable.h"
 #include "engine/refunds/goodwill.h"
 #include "engine/sales/sale.h"
@@ -46,28 +46,14 @@
 #include "engine/state/status.h"
 #include "proto/record/order_id.h"
 
-/* Finds the SKUs. Their paid units must be among those of orders that left, or the row was changed
- * by hand. */
+/* Finds the SKUs. If one is unknown, the row was changed by hand. */
 static bool resolve_lines(const struct engine *e, const struct order_view *q,
                           struct order_line lines[static ORDER_LINES_MAX])
 {
-    struct demand sold;
-    sold.count = 0;
     for (uint32_t i = 0; i < q->lines_count; i++) {
         uint32_t sku = sku_find(e, q->lines[i].sku, hash_str(&e->secret, q->lines[i].sku));
         lines[i] = (struct order_line){sku, q->lines[i].quantity, q->lines[i].unit_price};
         if (sku == 0) {
-            return false;
-        }
-        demand_hold_shipped(
-            e, &sold, (struct order_line){sku, q->lines[i].quantity - q->lines[i].refunded, 0},
-            q->lines[i].shipped);
-    }
-    for (uint32_t i = 0; q->status == ORDER_PAID && i < sold.count; i++) {
-        const struct demand_item *item = &sold.item[i];
-        int64_t shipped = sku_shelf_at(e, item->sku)->shipped_retired;
-        int64_t unshipped = sku_at(e, item->sku)->sold_retired - shipped;
-        if (shipped < item->shipped || unshipped < item->held - item->shipped) {
             return false;
         }
     }
@@ -206,14 +192,15 @@ static enum result note_absent(struct engine *e, uint64_t id)
     return RESULT_OK;
 }
 
-static enum result check_row(const struct engine *e, const struct order_view *q, uint32_t sale,
-                             struct order_line lines[static ORDER_LINES_MAX])
+static enum result check_row(struct engine *e, const struct order_view *q, uint32_t sale,
+                             struct order_line lines[static ORDER_LINES_MAX], struct reply *r)
 {
     if (sale == 0 || !suits_sale(e, q, sale) || !resolve_lines(e, q, lines) ||
         !is_exchange_consistent(e, q) || !is_successor_consistent(e, q)) {
         return RESULT_INVALID;
     }
-    return payment_check_recall(e, q);
+    enum result refusal = recall_stock_check(e, q, lines, r);
+    return refusal != RESULT_OK ? refusal : payment_check_recall(e, q);
 }
 
 enum result order_recall(struct engine *e, const struct command *c, struct reply *r)
@@ -236,7 +223,7 @@ enum result order_recall(struct engine *e, const struct command *c, struct reply
         return note_absent(e, q->id);
     }
     uint32_t sale = sale_find(e, q->sale);
-    enum result refusal = check_row(e, q, sale, lines);
+    enum result refusal = check_row(e, q, sale, lines, r);
     if (refusal == RESULT_INVALID && engine_order_predates_loss(e, q->id)) {
         return note_absent(e, q->id); /* The events that would correct the row are lost. */
     }

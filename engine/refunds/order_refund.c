@@ -29,6 +29,7 @@
 #include "engine/orders/order_outdated.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/returnable.h"
+#include "engine/recovery/hold.h"
 #include "engine/refunds/ambiguity.h"
 #include "engine/refunds/goodwill.h"
 #include "engine/refunds/order_restock.h"
@@ -401,6 +402,15 @@ static enum result find_pair(const struct engine *e, uint32_t slot, struct order
     return refusal;
 }
 
+/* Whether a refund of everything asks to restock the units of an exchange whose new order is lost, pruned or forgotten. */
+static bool restocks_unknown_units(const struct engine *e, const struct command *c, uint32_t slot,
+                                   const struct plan *p)
+{
+    return rule_in_force(e, RULE_LOST_EXCHANGE_IS_REFUSED) && c->order_refund.restock && p->whole &&
+           order_was_exchanged(e, slot) && order_find(e, order_replaced_by(e, slot)) == 0 &&
+           !hold_is_repeating(e, c);
+}
+
 static void refund_pair(struct engine *e, struct order_pair pair, const struct plan *p,
                         const struct command *c)
 {
@@ -471,6 +481,12 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK ||
         (refusal = plan_check_amount(e, &p, pair, r)) != RESULT_OK) {
         return refusal;
+    }
+    if (restocks_unknown_units(e, c, slot, &p)) {
+        order_reply(o, r);
+        r->token = order_replaced_by(e, slot);
+        r->detail = SUBJECT_LOST_ORDER;
+        return RESULT_ORDER_NOT_REFUNDABLE;
     }
     uint32_t returnable = payment_to_return(e, slot);
     bool writes_off = paid && !c->order_refund.restock;

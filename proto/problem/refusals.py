@@ -404,7 +404,8 @@ STATE = (
                                 "users do not get it if the sale hides its figures"),
                     LINE, *UNPAID), result=14,
             cause="An order line asks for more units than are available, or the available units are due to people in the "
-                  "waiting line. For a user's exchange, that includes the entries of other sales and "
+                  "waiting line. A cart also leaves the units that the entries of any sale wait for. "
+                  "A user's exchange leaves those too, and "
                   "[the next sale's stock](payment-rules.md#the-next-sales-stock), which staff can still give out. "
                   "Nothing was reserved.",
             solution="Order at most `available` units, or try again later, because the units of cancelled and expired orders "
@@ -462,7 +463,14 @@ STATE = (
             solution="Refund a paid order instead. If `replaced_by` is present, continue with that order."),
     Problem("ORDER_NOT_REFUNDABLE", 409, "The order has nothing to refund", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY),
-            cases=BY_STATUS | {
+            cases={
+                "r->detail == SUBJECT_LOST_ORDER":
+                    Says("The order was exchanged, and its new order is lost or deleted, so its units cannot be restocked. "
+                         "Nothing was refunded.",
+                         "Refund the money with `restock` set to false and a new key. Add units that have come back with a "
+                         "stock adjustment.",
+                         "refund only the money with --no-restock, and add units that have come back with holdfastctl sku "
+                         "adjust")} | BY_STATUS | {
                 "r->order_status == ORDER_REFUND_DUE":
                     Says("The order's payment arrived too late. Refund it in full, without `lines` or `amount`."),
                 "r->order_status == ORDER_REFUNDED":
@@ -470,9 +478,12 @@ STATE = (
                          "`lines` with `restock` and an `amount` of 0 restock the units that its last "
                          "refund wrote off.", SHOW_ORDER)}, result=19,
             cause="The order's status is neither `paid` nor `refund_due`, or the request refunds only part of an order in "
-                  "`refund_due`. Or an exchange created the order, and it has been exchanged again.",
+                  "`refund_due`. Or an exchange created the order, and it has been exchanged again. Or the request has "
+                  "`restock`, and the order that took the units in an exchange is "
+                  "[lost](../operations/postgresql.md#orders-from-before-the-loss) or deleted.",
             solution="Refund an order in `refund_due` in full. After several exchanges, refund the first or the newest "
-                     "order. In any other status there is nothing to refund, but you may be able to "
+                     "order. If the newest order is lost or deleted, refund the first without restocking, and add returned "
+                     "units with a stock adjustment. In any other status there is nothing to refund, but you may be able to "
                      "[restock the units](routes.md#refund-an-order) of a `refunded` order."),
     Problem("REFUND_TOO_LARGE", 409, "The refund exceeds what remains of the order",
             Says("", "Nothing was refunded. Get the order to see how much can still be refunded.", SHOW_ORDER),
@@ -695,8 +706,12 @@ NOT_NOW = (
     Problem("ON_HOLD", 503, "Selling has not resumed after a restore", fields=(RETRY_BY_HAND,),
             cause="The cluster was restored from a backup, and an administrator has not [resumed selling](restore-losses.md) "
                   "yet. Or its nodes were [rolled back](../operations/rollback.md), for example to a disk snapshot. "
-                  "The request was not executed. Reads and changes by staff still work.",
-            solution="Retry after `Retry-After` with the same key. Payment platforms do this automatically."),
+                  "The request was not executed. Reads and most changes by staff "
+                  "[still work](../operations/backup-and-restore.md#during-the-hold), but shipments and the warehouse's "
+                  "counts do not.",
+            solution="Retry after `Retry-After` with the same key. Payment platforms do this automatically. Keep a parcel "
+                     "until its shipment succeeds. If it has already left, "
+                     "[record it](../operations/backup-and-restore.md#6-count-the-shelf)."),
     Problem("QUEUE_FULL", 503, "Too many requests are waiting", fields=(RETRY_BY_HAND,),
             cause="The request queue of this gateway or of the leader is full, or the gateway has no "
                   "[free slot](limits.md#fair-sharing-between-clients) for this class of request. The request was not "

@@ -157,6 +157,33 @@ def test_shipped_units_are_rewritten():
         assert shop.cluster.ctl_json("persist", "accept-loss", "--postgres-url", shop.url)["orders"] == 0
 
 
+def test_outdated_and_unusable_rows_mislead_no_other_request():
+    """One row lacks its shipment. The row of an exchange's new order is unusable."""
+    with open_shop() as shop:
+        shop.cluster.raise_format()
+        shipped, waiting, exchanged = shop.sell_cart(), shop.sell_cart(), shop.sell_hat("ann")
+        copy = shop.copy_database()
+        shop.ctl("order", "ship", shipped)
+        shop.ctl("order", "exchange", exchanged, "--user", "bob")
+        shop.wait_for_orders_in_memory(2)
+        shop.put_back(copy)
+        shop.accept_loss("--yes")
+        shop.wait_for_archive(shipped)
+
+        shop.ctl("order", "ship", shipped, status=REFUSED, says="ORDER_OUTDATED")
+        shop.ctl("order", "ship", waiting, "--accept-outdated")
+        assert shop.cluster.ctl_json("sku", "get", "mug")["on_hand"] == 6
+
+        shop.cluster.stage.expect(200, "PATCH", "/v1/sales/drop", {"closes_at": at(1)}, who="admin", listener="admin")
+        shop.wait_for_orders_in_memory(0)
+        shop.server.sql("UPDATE holdfast.order_lines SET sku = 'unknown' WHERE order_id IN"
+                        " (SELECT id FROM holdfast.orders WHERE user_id = 'bob')", shop.url)
+        shop.ctl("order", "refund", exchanged, "--restock", status=REFUSED, says=("cannot be restocked", "--no-restock"))
+        assert "cannot be restocked" in shop.post(409, exchanged, "refund", restock=True)["detail"]
+        assert shop.post(200, exchanged, "refund", restock=False)["status"] == "refunded"
+        assert shop.available("hat") == 7
+
+
 def test_loss_of_an_earlier_release_is_recorded():
     """Before data format 9, an accepted loss left only its audit entry. The test edits the entry of a run without a loss."""
     with open_shop() as shop:

@@ -34,8 +34,9 @@ struct book_order {
     enum order_status status;
     bool payment_pending, exchanges_closed, rehearsal;
     bool recalled, restocked;
-    bool may_be_lost; /* it predates a loss, and its chain has changed while it was not in memory */
-    uint64_t seen;    /* the last look at memory that found it, or that preceded an event of it */
+    bool restocked_all; /* its last refund ended it and restocked, in format 10 or later */
+    bool may_be_lost;   /* its chain has changed while its row may have counted as lost */
+    uint64_t seen;      /* the last look at memory that found it, or that preceded an event of it */
     int64_t amount, goods, discounts, refunded;
     int64_t credit; /* of an order that an exchange created */
     uint32_t lines_count;
@@ -44,7 +45,8 @@ struct book_order {
 
 struct book_stock {
     int64_t reserved, sold, received, shipped;
-    bool has_entry; /* in the ledger of stock, which format 1 does not keep: received is known */
+    bool has_entry;  /* in the ledger of stock, which format 1 does not keep: received is known */
+    bool has_import; /* of shipments of orders that have left memory */
 };
 
 struct book_sale {

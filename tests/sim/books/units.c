@@ -49,6 +49,7 @@ static void check_given_back(struct sim_books *b, struct book_order *o, const st
         books_count(b, REACHED_KIT_RETURNED, l->kit != NULL && units > 0);
     }
     o->restocked = v->restocked;
+    o->restocked_all = v->restocked && v->kind == EVENT_ORDER_REFUNDED && b->format >= 10;
     books_count(b, REACHED_SOLD_AGAIN, sold_again);
     books_count(b, REACHED_SOLD_AGAIN_PAIR, sold_again && o->paid_with != 0);
     books_count(b, REACHED_SOLD_AGAIN_RECALLED, sold_again && o->recalled);
@@ -95,6 +96,22 @@ void books_take_units(struct sim_books *b, struct book_order *o, const struct ev
     books_count(b, REACHED_KIT_FROM_LINE, kit && v->order.from_line);
 }
 
+/* Whether a recall can have found the order's row to contradict the stock. The simulated database never presents a row as missing
+ * or outdated, so that takes an import which has counted unshipped units of one of its parts as shipped. */
+static bool row_may_contradict(const struct sim_books *b, const struct book_order *o)
+{
+    for (const struct book_line *l = o->lines; l < o->lines + o->lines_count; l++) {
+        for (int part = 0; part < SIM_PLAIN_SKUS; part++) {
+            bool has_part = l->kit != NULL ? l->kit->units[part] > 0 : l->plain == part;
+            if (has_part && b->stock[part].has_import && o->status == ORDER_PAID &&
+                l->held > l->shipped) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Only the newest order of a chain holds units. It shares the fate of the money, unless it was pruned or lost, or a
  * rehearsal is being cleared order by order. */
 void books_check_chain(struct sim_books *b, const struct engine *e, const struct book_order *o)
@@ -112,9 +129,12 @@ void books_check_chain(struct sim_books *b, const struct engine *e, const struct
         BOOKS_REQUIRE(b, units_held(at) == 0, at->id, "it was exchanged, and holds units");
     }
     struct order_view in_memory;
-    if (engine_order_predates_loss(e, newest->id) && !engine_get_order(e, newest->id, &in_memory)) {
+    if (engine_order_predates_loss(e, newest->id) && !engine_get_order(e, newest->id, &in_memory) &&
+        row_may_contradict(b, newest)) {
         newest->may_be_lost = true;
     }
+    BOOKS_REQUIRE(b, first->rehearsal || !first->restocked_all || units_held(newest) == 0,
+                  newest->id, "it holds units that a refund of its chain has restocked");
     if (first->rehearsal || engine_may_have_pruned(e, newest->id) || newest->may_be_lost) {
         return;
     }
@@ -137,6 +157,7 @@ void books_take_stock(struct sim_books *b, const struct event_view *v)
     struct book_stock *s = &b->stock[part];
     if (v->kind == EVENT_STOCK_SHIPMENT_IMPORTED) {
         s->shipped += v->stock.change;
+        s->has_import = true;
         return;
     }
     s->received = s->has_entry ? s->received + v->stock.change : v->stock.received;

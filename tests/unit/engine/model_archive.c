@@ -111,6 +111,15 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     }
     struct model_order *o = &m->orders[order];
     CHECK(o->status == (enum order_status)q->status && o->version == q->version);
+    int rival = format_has_rule(m->format, RULE_REFUSAL_SPARES_OTHERS) && model_was_imported(m, o)
+                    ? model_find_rival(m, o)
+                    : -1;
+    if (rival >= 0) {
+        model_evict_if_idle(m, rival);
+        if (model_was_imported(m, o)) {
+            return model_full(r, LIMIT_ORDERS);
+        }
+    }
     if (model_was_imported(m, o)) {
         if (!model_predates_loss(m, q->id)) {
             return RESULT_INVALID;

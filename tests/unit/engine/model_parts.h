@@ -98,6 +98,10 @@ struct model_event *model_change_shipped(struct model *m, int order, const uint3
                                          const struct command *c);
 /* Whether an import has counted units of this order, which has left memory, as shipped. */
 bool model_was_imported(const struct model *m, const struct model_order *o);
+/* The first of the suspect orders in memory without which that would not be so; -1: they do not have enough units. */
+int model_find_rival(const struct model *m, const struct model_order *o);
+/* A recalled order leaves memory, unless it is in its grace period or PostgreSQL lacks its last change. */
+void model_evict_if_idle(struct model *m, int order);
 /* Call it before units of the order are written off. */
 void model_date_write_off(struct model *m, int order, bool ends_order);
 /* Whether all parts of the SKU were counted since then. */
@@ -189,6 +193,8 @@ struct model_turn model_find_turn(const struct model *m, int part);
 struct model_turn model_find_claim(const struct model *m, int part);
 /* What a buyer's own exchange must leave. */
 int64_t model_units_awaited(const struct model *m, int part);
+/* Whether the order is a cart that must leave those units. */
+bool model_cart_yields(const struct model *m, const struct model_order *o);
 /* How long the sale has been paused since its opening. */
 int64_t model_paused_total(const struct model *m, int sale);
 /* Whether the sale is open, published, and drawn if it is a draw. */

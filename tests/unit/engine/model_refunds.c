@@ -376,6 +376,13 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         (refusal = check_amount(m, pair, &p, r)) != RESULT_OK) {
         return refusal;
     }
+    if (format_has_rule(m->format, RULE_LOST_EXCHANGE_IS_REFUSED) && c->order_refund.restock &&
+        p.whole && model_was_exchanged(o) && model_find_order(m, o->replaced_by) < 0) {
+        model_order_reply(o, r);
+        r->token = o->replaced_by;
+        r->detail = SUBJECT_LOST_ORDER;
+        return RESULT_ORDER_NOT_REFUNDABLE;
+    }
     struct plan missing = {0};
     struct model_units counted = {0};
     bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;

@@ -228,6 +228,15 @@ static void evict_order(struct model *m, int order)
     m->reached[m->time < o->evictable_since + 2000 ? PATH_EVICTED_EARLY : PATH_EVICTED] += o->gone;
 }
 
+void model_evict_if_idle(struct model *m, int order)
+{
+    const struct model_order *o = &m->orders[order];
+    bool is_idle = m->time >= o->evictable_since + 2000 || m->is_on_hold;
+    if (is_idle && o->last_event < m->events_first) {
+        forget_order(m, order);
+    }
+}
+
 static void retire_answer(struct model *m, int answer)
 {
     struct model_answer *a = &m->answers[answer];

@@ -333,6 +333,31 @@ bool model_was_imported(const struct model *m, const struct model_order *o)
     return false;
 }
 
+int model_find_rival(const struct model *m, const struct model_order *o)
+{
+    int first = -1;
+    for (int part = 0; part < m->skus_count; part++) {
+        int64_t lacking = unshipped_by(m, o, part) - importable_units(m, part);
+        int64_t claimed = 0;
+        for (int i = 0; lacking > 0 && i < m->orders_count; i++) {
+            const struct model_order *x = &m->orders[i];
+            if (x->gone || !model_row_is_suspect(m, x) || unshipped_by(m, x, part) == 0) {
+                continue;
+            }
+            claimed += unshipped_by(m, x, part);
+            const struct model_order *best = first >= 0 ? &m->orders[first] : x;
+            if (x->evictable_since < best->evictable_since ||
+                (x->evictable_since == best->evictable_since && x->slot <= best->slot)) {
+                first = i;
+            }
+        }
+        if (claimed < lacking) {
+            return -1;
+        }
+    }
+    return first;
+}
+
 enum result model_shipped_import(struct model *m, const struct command *c, struct reply *r)
 {
     int sku = model_find_sku(m, c->shipped_import.sku);
