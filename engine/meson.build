@@ -7,7 +7,7 @@ engine_sources = files(
   'sales/sale_retire.c', 'sales/stock.c', 'sales/stock_change.c', 'sales/stock_report.c', 'sales/user.c',
   'sales/leftover.c', 'sales/retention.c', 'sales/user_past.c',
   'turns/turn.c', 'turns/turn_older.c', 'turns/turns.c', 'turns/turns_run.c',
-  'orders/cart.c', 'orders/recall_stock.c',
+  'orders/cart.c', 'orders/gate_older.c', 'orders/recall_stock.c',
   'orders/fingerprint.c', 'orders/idempotency.c', 'orders/order.c', 'orders/order_archive.c', 'orders/order_details.c',
   'orders/order_outdated.c', 'orders/order_place.c', 'orders/order_recall.c', 'orders/order_replace.c',
   'orders/order_settle.c', 'orders/order_texts.c', 'orders/order_update.c',

@@ -5,6 +5,7 @@
  * hold units without knowing it. */
 #include "engine/orders/gate.h"
 
+#include "engine/orders/gate_older.h"
 #include "engine/sales/denial.h"
 #include "engine/sales/eligibility.h"
 #include "engine/sales/leftover.h"
@@ -12,7 +13,6 @@
 #include "engine/sales/sale.h"
 #include "engine/sales/user_past.h"
 #include "engine/state/derived.h"
-#include "engine/state/offers.h"
 #include "engine/state/status.h"
 #include "engine/turns/turns.h"
 
@@ -32,10 +32,11 @@ enum gate_rule {
     TURNS = 32,     /* entries that fit come first, and so do their holds */
     AWAITED =
         64, /* it leaves enough for all entries, also in sales that are not open yet; since format 6 */
-    NEXT_SALE = 128, /* once its sale has stopped, it leaves the added units to the next sale */
+    NEXT_SALE = 128, /* once its sale has stopped, it takes no units that were added since */
     STOCK = 256,     /* the units are free */
     FLOOR =
         512, /* a cart leaves the safety stock, and backorders nothing that entries wait for; since format 9 */
+    CART_AWAITED = 1024, /* as AWAITED, but only for a cart; since format 10 */
 };
 
 /* The sale is open for it, so it competes as any order does. */
@@ -44,6 +45,8 @@ enum gate_rule {
 #define BY_STAFF (OPEN_SALE | AWAITED | NEXT_SALE)
 /* The order was placed under these rules, and a payment adds no order. */
 #define AS_PLACED (OPEN_SALE | DENIAL | QUANTITIES | TRIES)
+/* Its claim on the units is older than that of any entry or sale. */
+#define AS_FIRST (TURNS | AWAITED | CART_AWAITED | NEXT_SALE)
 
 static const unsigned exemptions[] = {
     [WAY_ORDER] = AS_ORDER,
@@ -58,18 +61,18 @@ static const unsigned exemptions[] = {
     [WAY_STAFF_ADD] = BY_STAFF | DENIAL,
     [WAY_STAFF_SWAP] = BY_STAFF | DENIAL | LIMITS | TRIES,
     [WAY_HAND_OVER] = BY_STAFF,
-    [WAY_LATE_PAYMENT_BY_STAFF] = BY_STAFF | AS_PLACED,
+    [WAY_LATE_PAYMENT_BY_STAFF] = BY_STAFF | AS_PLACED | CART_AWAITED,
     /* The buyer has done everything right, and only the report is late. Before format 6, this applies to every late payment. */
-    [WAY_PAYMENT_IN_TIME] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE,
+    [WAY_PAYMENT_IN_TIME] = AS_PLACED | LIMITS | AS_FIRST,
     [WAY_LATE_PAYMENT_AS_ORDER] = AS_PLACED | AS_ORDER,
     /* AWAITED protects the entries that fit too, and leaves the payment what is beyond their needs. */
     [WAY_LATE_PAYMENT] = AS_PLACED | TURNS,
     /* It passed these rules once, in a state that the restore has lost. */
-    [WAY_REPEATED_EXCHANGE] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | FLOOR,
+    [WAY_REPEATED_EXCHANGE] = AS_PLACED | LIMITS | AS_FIRST | FLOOR,
     /* Its units were withheld for it, but later losses may have left orders without units. */
-    [WAY_BOOKED_EXCHANGE] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | STOCK,
+    [WAY_BOOKED_EXCHANGE] = AS_PLACED | LIMITS | AS_FIRST | STOCK,
     /* It is replayed before staff can repeat a lost delivery, and its units are missing until then. */
-    [WAY_REPEATED_PAYMENT] = AS_PLACED | LIMITS | TURNS | AWAITED | NEXT_SALE | STOCK,
+    [WAY_REPEATED_PAYMENT] = AS_PLACED | LIMITS | AS_FIRST | STOCK,
 };
 
 /* The checks are inlined, so that those of an ordinary order are chosen by the compiler. */
@@ -262,77 +265,6 @@ bool gate_is_open(const struct engine *e, const struct order_request *q)
     return sale_gives_turns(e, q->sale) && is_eligible(e, q) && !is_denied(e, q);
 }
 
-/* ---- the claims of other sales ---- */
-
-/* How much more a sale charges for these order lines than their own prices. One that is cheaper there offsets nothing. */
-static int64_t markup_of(const struct engine *e, uint32_t sale, const struct order_line *lines,
-                         uint32_t count)
-{
-    int64_t markup = 0;
-    for (const struct order_line *l = lines; l < lines + count; l++) {
-        const struct offer *offer = sale_offer(e, sale, l->sku);
-        if (offer != NULL && offer->unit_price > l->unit_price) {
-            markup += (offer->unit_price - l->unit_price) * (int64_t)l->quantity;
-        }
-    }
-    return markup;
-}
-
-/* Whether a sale requires a claim in its users' tokens that the buyer's own sale does not. */
-static bool has_other_claims(const struct engine *e, uint32_t sale, uint32_t own_sale)
-{
-    const struct command_claims asked = sale_claims_read(sale_claims_at(e, sale));
-    const struct command_claims shown = sale_claims_read(sale_claims_at(e, own_sale));
-    for (uint32_t i = 0; i < asked.count; i++) {
-        bool is_shown = false;
-        for (uint32_t k = 0; k < shown.count; k++) {
-            is_shown = is_shown || str_equal(asked.items[i].name, shown.items[k].name);
-        }
-        if (!is_shown) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether the user could order what the request takes of a part in this open sale, and for no more money. */
-static bool sells_the_same(const struct engine *e, uint32_t sale, const struct order_request *q,
-                           uint32_t part)
-{
-    if (has_other_claims(e, sale, q->sale) || is_denied(e, q) ||
-        memcmp(sale_at(e, sale)->currency, order_at(e, q->rest_of)->currency, CURRENCY_SIZE) != 0) {
-        return false;
-    }
-    for (const struct order_line *l = q->line; l < q->line + q->count; l++) {
-        const struct order_line *held = order_request_held(q, l->sku);
-        int64_t taken = (int64_t)l->quantity - (held != NULL ? held->quantity : 0);
-        if (sku_part_quantity(e, l->sku, part) > 0 && taken > sale_quantity_max(e, sale, l->sku)) {
-            return false;
-        }
-    }
-    return markup_of(e, sale, q->line, q->count) <= markup_of(e, sale, q->held, q->held_count);
-}
-
-/* Whether a real sale of the part is still to come or is not for everybody, or the request would bypass the terms of all those
- * that are. */
-static bool is_claimed(const struct engine *e, const struct order_request *q, uint32_t part)
-{
-    bool is_on_sale = false, could_be_ordered = false;
-    struct offers_walk walk = {.part = part};
-    for (uint32_t sale; (sale = offers_next_sale(e, &walk)) != 0;) {
-        if (sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED ||
-            sale_is_draft(e, sale) || sale_more_at(e, sale)->rehearsal != 0) {
-            continue;
-        }
-        if (!sale_gives_turns(e, sale) || sale_needs_right(e, sale)) {
-            return true;
-        }
-        is_on_sale = true;
-        could_be_ordered = could_be_ordered || sells_the_same(e, sale, q, part);
-    }
-    return is_on_sale && !could_be_ordered;
-}
-
 /* ---- the stock ---- */
 
 void order_request_demand(const struct engine *e, const struct order_request *q, struct demand *out)
@@ -346,6 +278,15 @@ void order_request_demand(const struct engine *e, const struct order_request *q,
     }
 }
 
+/* Whether the request is for a cart that may have to leave units of the part to entries. Without a draw or a waiting line, this
+ * reads no further record. */
+static inline bool cart_meets_entries(const struct engine *e, const struct order_request *q,
+                                      uint32_t part)
+{
+    return (sku_at(e, part)->waited != 0 || e->draws.root != 0) && sale_is_catalogue(e, q->sale) &&
+           applies(q->way, CART_AWAITED) && rule_in_force(e, RULE_CARTS_LEAVE_DRAWN_UNITS);
+}
+
 /* How many of these free units of a part the waiting entries and other sales leave to a request. */
 static int64_t units_unclaimed(const struct engine *e, const struct order_request *q, uint32_t part,
                                int64_t allowance, int64_t free)
@@ -353,9 +294,9 @@ static int64_t units_unclaimed(const struct engine *e, const struct order_reques
     if (applies(q->way, TURNS) && sku_at(e, part)->waited != 0) {
         free = turns_leave(e, part, free);
     }
-    int64_t awaited = applies(q->way, AWAITED) && rule_in_force(e, RULE_AWAITED_UNITS_STAY)
-                          ? turn_units_awaited(e, part)
-                          : 0;
+    bool yields = (applies(q->way, AWAITED) && rule_in_force(e, RULE_AWAITED_UNITS_STAY)) ||
+                  cart_meets_entries(e, q, part);
+    int64_t awaited = yields ? turn_units_awaited(e, part) : 0;
     if (awaited > 0) {
         /* The entries' offers may have no oversell allowance. */
         int64_t spare = sku_at(e, part)->available - awaited;
@@ -363,7 +304,10 @@ static int64_t units_unclaimed(const struct engine *e, const struct order_reques
     }
     if (applies(q->way, NEXT_SALE)) {
         int64_t leftover = leftover_units(e, q->sale, part) + allowance;
-        free = leftover < free && is_claimed(e, q, part) ? leftover : free;
+        if (leftover < free && (rule_in_force(e, RULE_CLOSED_SALE_GETS_NO_STOCK) ||
+                                gate_older_is_claimed(e, q, part))) {
+            free = leftover;
+        }
     }
     return free;
 }
@@ -387,7 +331,9 @@ static inline int64_t units_free(const struct engine *e, const struct order_requ
     int64_t allowance =
         sale_is_catalogue(e, q->sale) ? cart_allowance(e, q, part) : offer_allowance;
     int64_t free = sku_at(e, part)->available + allowance;
-    if (free > 0 && (q->way != WAY_ORDER || sku_at(e, part)->waited != 0)) {
+    bool is_contested =
+        q->way != WAY_ORDER || sku_at(e, part)->waited != 0 || cart_meets_entries(e, q, part);
+    if (free > 0 && is_contested) {
         free = units_unclaimed(e, q, part, allowance, free);
     }
     return free > 0 ? free : 0;

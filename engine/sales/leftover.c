@@ -1,5 +1,5 @@
 /* The leftover of a closed sale: the units that were free when it closed, and those that its orders have released since. Its
- * buyers keep access to them when the stock of the next sale arrives (gate.c). Since format 7.
+ * buyers keep access to them when further stock arrives, and get no others (gate.c). Since format 7.
  *
  * The same holds for a sale that has stopped selling a part in another way: it has withdrawn the offer, or waits for a second
  * opening. A pause does not count, because stock that arrives during it is usually meant for that sale.

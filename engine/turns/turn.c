@@ -346,3 +346,21 @@ int64_t turn_units_awaited(const struct engine *e, uint32_t part)
     }
     return units;
 }
+
+bool turn_awaits_draw(const struct engine *e, uint32_t part)
+{
+    struct offers_walk walk = {.part = part};
+    for (uint32_t sale; (sale = offers_next_sale(e, &walk)) != 0;) {
+        if (!draw_is_pending(e, sale) || has_ended(e, sale)) {
+            continue;
+        }
+        const struct sale *s = sale_at(e, sale);
+        for (const uint32_t *sku = s->offer_skus; sku < s->offer_skus + s->offers_count; sku++) {
+            if (sku_part_quantity(e, *sku, part) > 0 &&
+                waiting_units(e, *sku, sale, UINT32_MAX, 1) > 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

@@ -171,6 +171,10 @@ bool turns_are_owed(const struct engine *e, uint32_t sale)
 
 bool turns_are_awaited(const struct engine *e, uint32_t part)
 {
+    if (e->draws.root != 0 && rule_in_force(e, RULE_CARTS_LEAVE_DRAWN_UNITS) &&
+        turn_awaits_draw(e, part)) {
+        return true;
+    }
     if (sku_at(e, part)->waited == 0) {
         return false;
     }

@@ -26,7 +26,8 @@ int64_t turns_next_ms(const struct engine *e);
 /* turn_find or turn_is_owed, by the rules of the format in force. */
 struct turn turns_find(const struct engine *e, uint32_t part);
 bool turns_are_owed(const struct engine *e, uint32_t sale);
-/* Whether an entry for the part can still get a turn: its sale has not closed, and offers its SKU. */
+/* Whether an entry for the part can still get a turn: its sale has not closed, and offers its SKU. The entries of a draw
+ * that is not drawn yet count since format 10. */
 bool turns_are_awaited(const struct engine *e, uint32_t part);
 /* When the result of turns_find may change by itself. Sales that no longer offer the part do not count. */
 int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t);

@@ -9,7 +9,8 @@ const char *late_refusal_text(const struct reply *r)
     case LATE_SALE_REFUNDS:
         return TOO_LATE "the sale's `late_payment` setting is `refund`.";
     case LATE_NEXT_SALE:
-        return TOO_LATE "the available units are kept for the next sale or a draw.";
+        return TOO_LATE "the available units are for the next sale or for waiting entries: they "
+                        "arrived after this sale had closed, or a draw or waiting line needs them.";
     case LATE_SOLD_OUT:
         return TOO_LATE "its units are sold out or due to people in a waiting line.";
     case LATE_USER_LIMIT:

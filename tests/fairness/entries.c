@@ -86,10 +86,16 @@ bool entry_precedes(const struct entry *a, const struct entry *b)
 
 int64_t entries_limit_cart(const struct fairness *f, struct str pool, int64_t allowance)
 {
+    int64_t wanted = 0;
     for (const struct entry *x = f->entries; x < f->entries + f->entries_count; x++) {
-        if (x->state == ENTRY_WAITING && request_need(&x->request, pool) != NULL) {
-            return smaller(allowance, 0);
+        const struct need *n = x->state == ENTRY_WAITING ? request_need(&x->request, pool) : NULL;
+        if (n == NULL) {
+            continue;
         }
+        if (engine_format(f->engine) >= 10 && request_is_fillable(&x->request, NULL)) {
+            wanted += n->units;
+        }
+        allowance = smaller(allowance, -wanted);
     }
     return allowance;
 }

@@ -36,6 +36,7 @@ static const struct {
     [ORDER_HOLD] = {.name = "order/hold", .format = 6},
     [ORDER_HOLD_PAUSED] = {.name = "order/hold-paused", .format = 7},
     [ORDER_NEXT_SALE] = {.name = "order/next-sale", .format = 7},
+    [ORDER_CART] = {.name = "order/cart", .format = 10},
     [LIMITS_EXCEEDED] = {.name = "limits/exceeded", .format = 6},
     [LIMITS_OVER_TIME] = {.name = "limits/over-time", .format = 7},
     [LIMITS_REFUSED] = {.name = "limits/refused", .format = 6},
@@ -155,6 +156,7 @@ static void check_late_payment(struct fairness *f, const struct holding *after)
         taken_add(f->engine, &taken, after, 1);
         limits_check_order(f, NULL, after);
         if (!f->command.payment.accept_late) {
+            order_check_cart(f, after, &taken);
             leftovers_check_taken(f, after, &taken);
         }
     } else if (after->status == ORDER_REFUND_DUE && f->before.id == after->id &&
@@ -175,7 +177,7 @@ static void check_order_command(struct fairness *f, const struct reply *reply, b
     if (f->command.kind == COMMAND_ORDER_EXCHANGE) {
         pools_add_write_offs(f, &taken);
     }
-    order_check_command(f, &taken);
+    order_check_command(f, &after, &taken);
     value_check_command(f, &after, reply);
     money_check_gifts(f, &after);
     progress_note_taken(f, &taken);

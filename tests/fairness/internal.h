@@ -207,7 +207,8 @@ void entries_trim(struct fairness *f);
 /* Whether it waits in a sale that gives turns now. */
 bool entry_is_active(const struct entry *x);
 bool entry_precedes(const struct entry *a, const struct entry *b);
-/* What remains of a cart's allowance: nothing above 0 while an entry waits for the pool. */
+/* What remains of a cart's allowance: nothing above 0 while an entry waits for the pool. Since format 10, it also leaves what
+ * fillable entries want. */
 int64_t entries_limit_cart(const struct fairness *f, struct str pool, int64_t allowance);
 
 /* ---- pools.c ---- */
@@ -275,7 +276,10 @@ void money_check_return(struct fairness *f, const struct holding *money,
                         int64_t refunded);
 void money_check_gifts(struct fairness *f, const struct holding *after);
 
-void order_check_command(struct fairness *f, const struct taken *taken);
+void order_check_command(struct fairness *f, const struct holding *after,
+                         const struct taken *taken);
+/* The part of it that also applies to a late payment. It does nothing unless the order is a cart. */
+void order_check_cart(struct fairness *f, const struct holding *after, const struct taken *taken);
 /* taken: by this turn and the later ones of its batch. */
 void order_check_turn(struct fairness *f, const struct entry *served, const struct taken *taken);
 

@@ -228,6 +228,9 @@ enum claim { CLAIM_NONE, CLAIM_POSSIBLE, CLAIM_CERTAIN };
 static enum claim strongest_claim(const struct fairness *f, const struct holding *order,
                                   struct str pool)
 {
+    if (engine_format(f->engine) >= 10) {
+        return CLAIM_CERTAIN; /* Added units are protected even if no other sale offers them. */
+    }
     enum terms deciding = NOT_OFFERED;
     for (const struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
         struct sale_view sale;

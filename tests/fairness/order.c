@@ -1,5 +1,5 @@
-/* Order: nobody gets a unit while an earlier entry fits the free units, and a buyer's exchange takes none that an entry waits
- * for. The checks run after the units were taken, and add them back to the stock. */
+/* Order: nobody gets a unit while an earlier entry fits the free units, and neither a buyer's exchange nor a cart takes one
+ * that an entry waits for. The checks run after the units were taken, and add them back to the stock. */
 #include "tests/fairness/internal.h"
 
 #define ENTRY "%.*s waits for %u x %.*s in sale %.*s"
@@ -33,8 +33,8 @@ static void check_direct(struct fairness *f, const struct taken *taken)
     }
 }
 
-/* What the exchange leaves of a pool must cover all entries that could be filled, whether their sales are open or not. */
-static void check_exchange(struct fairness *f, const struct taken *taken, struct str pool)
+/* What an exchange or a cart leaves of a pool must cover all entries that could be filled, whether their sales are open or not. */
+static void check_rest(struct fairness *f, const struct taken *taken, struct str pool, bool is_cart)
 {
     const struct entry *named = NULL; /* preferably one whose sale gives no turns yet */
     int64_t wanted = 0;
@@ -53,28 +53,43 @@ static void check_exchange(struct fairness *f, const struct taken *taken, struct
             named = x;
         }
     }
-    if (named != NULL) {
-        require(f, named->request.selling ? ORDER_EXCHANGE : ORDER_EXCHANGE_EARLY, wanted <= left,
-                ENTRY ", and a buyer's exchange leaves %" PRId64
-                      " x %.*s for entries that want %" PRId64,
-                ENTRY_ARGS(named), left, STR_ARGS(pool), wanted);
+    if (named == NULL) {
+        return;
+    }
+    enum fairness_rule rule = named->request.selling ? ORDER_EXCHANGE : ORDER_EXCHANGE_EARLY;
+    require(f, is_cart ? ORDER_CART : rule, wanted <= left,
+            ENTRY ", and %s leaves %" PRId64 " x %.*s for entries that want %" PRId64,
+            ENTRY_ARGS(named), is_cart ? "a cart" : "a buyer's exchange", left, STR_ARGS(pool),
+            wanted);
+}
+
+static void check_rests(struct fairness *f, const struct taken *taken, bool is_cart)
+{
+    for (uint32_t i = 0; i < taken->count; i++) {
+        if (taken->items[i].units > 0) {
+            check_rest(f, taken, taken->items[i].pool, is_cart);
+        }
     }
 }
 
-void order_check_command(struct fairness *f, const struct taken *taken)
+void order_check_cart(struct fairness *f, const struct holding *after, const struct taken *taken)
+{
+    struct sale_view sale;
+    if (engine_get_sale(f->engine, name_str(&after->sale), &sale) && sale.catalogue) {
+        check_rests(f, taken, true);
+    }
+}
+
+void order_check_command(struct fairness *f, const struct holding *after, const struct taken *taken)
 {
     enum command_kind kind = f->command.kind;
     if (kind == COMMAND_PAYMENT_APPLY || kind == COMMAND_PAYMENT_REPORT) {
         return; /* a late payment reclaims its units if they are free */
     }
     check_direct(f, taken);
-    if (kind != COMMAND_ORDER_EXCHANGE || !command_is_of_user(&f->command)) {
-        return;
-    }
-    for (uint32_t i = 0; i < taken->count; i++) {
-        if (taken->items[i].units > 0) {
-            check_exchange(f, taken, taken->items[i].pool);
-        }
+    order_check_cart(f, after, taken);
+    if (kind == COMMAND_ORDER_EXCHANGE && command_is_of_user(&f->command)) {
+        check_rests(f, taken, false);
     }
 }
 

@@ -187,7 +187,9 @@ static bool print_summary(const struct search *s)
     for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
         printf("%-21s decided %7" PRIu64 " times in runs without a known fault\n",
                fairness_rule_name(rule), s->silent[rule]);
-        complete = complete && (s->silent[rule] > 0 || s->run.format < FORMAT_NEWEST);
+        /* The search has no catalogue, so it leaves carts to the property test and the simulator. */
+        bool must_decide = s->run.format == FORMAT_NEWEST && rule != ORDER_CART;
+        complete = complete && (s->silent[rule] > 0 || !must_decide);
     }
     printf("%" PRIu64 " unknown violations in %" PRIu64 " runs\n", s->unknown, s->count);
     return complete;

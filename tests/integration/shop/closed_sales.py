@@ -129,6 +129,28 @@ def test_a_late_cart_without_prices_gets_the_same_advice(shop):
     assert shop.status("flo") == "paid"
 
 
+def test_a_catalogue_and_drops_leave_each_other_their_units(shop):
+    shop.cluster.raise_format()
+    shop.stage.put_sku("cap", 1)
+    terms = ("--currency", "EUR", "--offer", "cap=250", "--opens", "-1m", "--closes", "+30d")
+    shop.ctl("sale", "put", "brief", *terms, "--payment-timeout", "1ms")
+    shop.orders["gus"] = shop.stage.place("brief", "gus", "gus", "cap").json["order_id"]
+    shop.cluster.wait("the expiry", lambda: shop.status("gus") == "expired")
+    shop.ctl("sale", "close", "brief", "--yes")
+
+    shop.ctl("sale", "put", "raffle", *terms, "--allocation", "draw", "--draws", "+20d", "--draw-source", "lottery")
+    shop.stage.expect(201, "POST", "/v1/sales/raffle/entries", {"sku": "cap", "quantity": 1}, who="user:hal")
+    shop.ctl("order", "place", "shop", "--user", "ida", "--line", "cap", status=4, says="SOLD_OUT")
+
+    shop.ctl("sale", "close", "raffle", "--yes")
+    shop.ctl("sku", "write-off", "cap", "1")
+    shop.ctl("sku", "adjust", "cap", "+100")
+    advice = shop.ctl("order", "pay", shop.orders["gus"])
+    assert "after this sale had closed" in advice.stderr and shop.status("gus") == "refund_due", advice.stderr
+    shop.follow(advice)
+    assert shop.status("gus") == "paid"
+
+
 if __name__ == "__main__":
     require_postgres()
     with cluster_with_postgres(BUILD, "--shards", "4") as (CLUSTER, _, URL):

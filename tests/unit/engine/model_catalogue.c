@@ -7,6 +7,12 @@ bool model_is_catalogue(const struct model *m, int sale)
     return sale >= 0 && m->sales[sale].now.catalogue;
 }
 
+bool model_cart_yields(const struct model *m, const struct model_order *o)
+{
+    return model_is_catalogue(m, o->sale) &&
+           format_has_rule(m->format, RULE_CARTS_LEAVE_DRAWN_UNITS);
+}
+
 /* ---- requests that do not suit the kind of sale ---- */
 
 enum result model_invalid(struct model *m, enum invalid_request why, uint32_t line, struct reply *r)

@@ -1,4 +1,5 @@
 /* SKUs that are made of parts. Here every SKU is: one without parts is its own only part. */
+#include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
 
 static int64_t smaller(int64_t a, int64_t b)
@@ -43,9 +44,11 @@ int64_t model_makes(const struct model *m, int sku, int part, int64_t units)
 
 static bool is_awaited(const struct model *m, int part)
 {
-    for (int i = 0; i < m->members_count && m->skus[part].has_turns; i++) {
+    for (int i = 0; i < m->members_count; i++) {
         const struct model_entry *x = &m->members[i].entry;
-        if (!m->members[i].gone && x->ranked && model_entry_state(m, i) == ENTRY_WAITING &&
+        bool counts = x->ranked ? m->skus[part].has_turns
+                                : format_has_rule(m->format, RULE_CARTS_LEAVE_DRAWN_UNITS);
+        if (!m->members[i].gone && counts && model_entry_state(m, i) == ENTRY_WAITING &&
             m->skus[x->sku].takes[part] > 0) {
             return true;
         }

@@ -1,4 +1,5 @@
 /* What a closed sale has left over of the stock, and when its buyers get no more than that. Since format 7. */
+#include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
 
 /* How far the sale may oversell the part; -1: it does not offer it. */
@@ -187,7 +188,8 @@ int64_t model_left_by_sales(const struct model *m, const struct model_order *o,
         enum claim claim = claim_of(m, sale, part, o, replaced);
         deciding = claim > deciding ? claim : deciding;
     }
-    bool is_claimed = deciding == OTHER_TERMS || deciding == NOT_FOR_ALL;
+    bool is_claimed = format_has_rule(m->format, RULE_CLOSED_SALE_GETS_NO_STOCK) ||
+                      deciding == OTHER_TERMS || deciding == NOT_FOR_ALL;
     for (int i = 0; is_claimed && i < s->additions_count; i++) {
         if (came_after_closing(m, o->sale, part, &s->additions[i]) &&
             s->additions[i].before < units) {

@@ -157,7 +157,7 @@ static int64_t free_for(const struct model *m, const struct model_order *o,
 {
     int64_t all = model_available(m, part) + allowance;
     int64_t free = o->has_turn ? all : model_left_by_entries(m, part, all);
-    int64_t awaited = o->yields ? model_units_awaited(m, part) : 0;
+    int64_t awaited = o->yields || model_cart_yields(m, o) ? model_units_awaited(m, part) : 0;
     if (awaited > 0 && free > model_available(m, part) - awaited) {
         free = model_available(m, part) - awaited;
     }

@@ -450,7 +450,7 @@ static bool passes_nobody(struct model *m, const struct model_order *o)
             m->reached[PATH_LEFTOVER_EXCEEDED] += wanted.of[part] <= free;
             return false;
         }
-        int64_t awaited = sells ? 0 : model_units_awaited(m, part);
+        int64_t awaited = sells && !model_cart_yields(m, o) ? 0 : model_units_awaited(m, part);
         if (awaited > 0 && wanted.of[part] + awaited > model_available(m, part)) {
             return false;
         }
