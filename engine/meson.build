@@ -21,7 +21,8 @@ engine_sources = files(
   'recovery/hold.c', 'recovery/hold_older.c', 'recovery/withheld.c',
   'shelf/order_shipped.c', 'shelf/shelf.c', 'shelf/shipment.c', 'shelf/shortfall.c',
   'views/cheaper_sales.c',
-  'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/view.c',
+  'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/payment_find.c',
+  'views/view.c',
   'audit_details.c', 'audit_log.c', 'checkpoint.c', 'credentials.c', 'deadline.c', 'engine.c', 'engine_check.c', 'event_queue.c',
   'lease.c', 'precondition.c')
 engine_lib = static_library('engine', engine_sources, c_args: fuzz_untraced_args,

@@ -46,7 +46,7 @@
     RULE(UNRESTOCKED_UNITS_STAY,    10, "the platform's refund writes off units that are on the shelf, or that never arrived") \
     RULE(LOOSE_REFUNDS_NEED_AMOUNT, 10, "refunded money that belongs to no units is taken for a price cut, or is paid again") \
     RULE(FAILED_REFUND_STAYS_OWED,  10, "the failure of a recorded refund erases the debt, and the order can ship again") \
-    RULE(CHARGEBACK_FINDS_ORDER,    10, "a refund that names only its payment is ignored once the order has left memory") \
+    RULE(CHARGEBACK_FINDS_ORDER,    10, "without a database, a payment ID can be forgotten while its order is in memory") \
     RULE(PAYMENT_FITS_ITS_ORDER,    10, "a payment without an order version, or a buyer's replacement, can keep outdated extras") \
     RULE(UNNAMED_PAYMENT_IS_REVIEWED, 10, "a second event without a payment ID is listed for refund without a review") \
     RULE(CARTS_LEAVE_DRAWN_UNITS,   10, "a cart can take the units that the entries of a draw wait for") \

@@ -252,11 +252,29 @@ bool idempotency_order(const struct engine *e, struct hash128 key, uint64_t *ord
     return true;
 }
 
+/* Without a database, only its answer leads from a payment ID to the order, so it stays as long as that does. 0: it need not. */
+static int64_t paid_order_end_ms(const struct engine *e, struct hash128 key)
+{
+    uint64_t id = 0;
+    if (has_database(e) || !rule_in_force(e, RULE_CHARGEBACK_FINDS_ORDER) ||
+        !idempotency_order(e, key, &id) || id == 0) {
+        return 0;
+    }
+    uint32_t order = order_find(e, id);
+    if (order == 0 || !hash128_equal(key_of_order(e, order), key)) {
+        return 0;
+    }
+    return sale_retention_end(e, order_sale(e, order), order_at(e, order)->changed_ms);
+}
+
 void idempotency_retire(struct engine *e, uint32_t slot)
 {
     const struct answer *a = answer_at(e, slot);
     int64_t due_ms = a->sale != 0 ? sale_retention_end(e, a->sale, 0) : 0;
-    if (due_ms > e->root->time_ms) { /* the sale goes on longer than it did then */
+    if (due_ms <= e->root->time_ms) {
+        due_ms = paid_order_end_ms(e, a->key);
+    }
+    if (due_ms > e->root->time_ms) { /* the sale or the order goes on longer than it did then */
         answer_edit(e, slot)->due_ms = due_ms;
         due_heap_put(&e->answer_ends, slot, due_ms);
         return;

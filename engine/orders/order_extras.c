@@ -7,7 +7,8 @@
  * A payment's extras count only if they add up. Earlier releases ignored that field, so a
  * payment that equals the order's amount pays it in any case. They also must not predate the
  * shop's last change of the extras (extras_version). Comparing with the order's own version
- * would reject honest payments after an extension or a note. */
+ * would reject honest payments after an extension or a note. Since format 10, a payment without
+ * a version predates every change. */
 #include "engine/orders/order_extras.h"
 
 #include "engine/state/derived.h"

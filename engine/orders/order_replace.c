@@ -11,7 +11,8 @@
  *
  * The old order is cancelled. The new one has an id of its own, which the answer names, and unless the
  * command brings others the texts of the old one. Each keeps the id of the other. The extras move to the new order, so that
- * a buyer cannot shed a charge. If its order lines cost another amount, the discounts are dropped. */
+ * a buyer cannot shed a charge. If its order lines cost another amount, the discounts are dropped. Only the shop can
+ * calculate the charges for that amount, so since format 10 a buyer cannot make such a change while the order has any. */
 #include "engine/orders/order_replace.h"
 
 #include "engine/event_queue.h"
@@ -75,10 +76,40 @@ void order_request_begin_instead(const struct engine *e, uint32_t slot, struct o
     order_texts_get(e, slot, q->texts);
 }
 
+static bool keeps_currency(const struct engine *e, const struct order_request *q)
+{
+    return q->rest_of != 0 || order_has_sale_currency(e, q->replaced);
+}
+
+/* Whether a buyer asks for goods of another price, although the shop has calculated charges for the present ones. A buyer's
+ * exchange never changes the price. */
+static bool buyer_outdates_charges(const struct engine *e, const struct command *c,
+                                   const struct order_request *q)
+{
+    if (!command_is_of_user(c) || !rule_in_force(e, RULE_PAYMENT_FITS_ITS_ORDER) ||
+        (keeps_currency(e, q) && q->amount == order_goods_amount(e, q->replaced))) {
+        return false;
+    }
+    struct extras extras;
+    order_extras_get(e, q->replaced, &extras);
+    for (uint32_t i = 0; i < extras.count; i++) {
+        if (extras.items[i].amount >= 0) { /* free delivery can depend on the goods too */
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum result refuse_charges(struct reply *r)
+{
+    r->detail = FORBIDDEN_CHARGES;
+    return RESULT_FORBIDDEN;
+}
+
 static void inherit_extras(const struct engine *e, const struct order_request *q,
                            struct extras *out)
 {
-    bool same_currency = q->rest_of != 0 || order_has_sale_currency(e, q->replaced);
+    bool same_currency = keeps_currency(e, q);
     bool same_price = q->amount == order_goods_amount(e, q->replaced);
     uint32_t kept = 0;
     order_extras_get(e, q->replaced, out);
@@ -145,6 +176,9 @@ enum result order_replace(struct engine *e, const struct command *c, struct repl
         if (refusal != RESULT_OK) {
             return refusal;
         }
+    }
+    if (buyer_outdates_charges(e, c, &q)) {
+        return refuse_charges(r);
     }
     refusal = order_request_check(e, &q, r);
     if (refusal != RESULT_OK) {
@@ -234,7 +268,8 @@ enum result order_cancel(struct engine *e, const struct command *c, struct reply
         q.keeps_deadline = true;
         refusal = take_back(e, c, &q, r);
         if (refusal == RESULT_OK && q.count > 0) {
-            refusal = order_request_check_room(e, &q, r);
+            refusal = buyer_outdates_charges(e, c, &q) ? refuse_charges(r)
+                                                       : order_request_check_room(e, &q, r);
         }
         if (refusal != RESULT_OK) {
             return refusal;

@@ -62,8 +62,11 @@ void hand_over_redirect(const struct engine *e, struct intent *in)
     } else if (c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT) {
         uint64_t named = c->payment.order;
         c->payment.order = hand_over_follow(e, named, &in->archived);
+        /* Since format 10, extras without a version count as older than every change. */
+        bool is_compared = c->payment.order_version != 0 ||
+                           (c->payment.has_extras && rule_in_force(e, RULE_PAYMENT_FITS_ITS_ORDER));
         c->payment.is_outdated =
-            c->payment.order_version != 0 &&
+            is_compared &&
             extras_have_changed(e, named, c->payment.order_version, c->payment.order);
         if (c->payment.order != named) {
             fingerprint_take_payment(e, in);

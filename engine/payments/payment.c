@@ -20,6 +20,7 @@
  *
  * Since format 6 a listed payment has a reason for review (enum payment_review) if it may have paid its order after all, because
  * the order, or the ID of the order's payment, is gone. Since format 9 that includes the losses of PostgreSQL (order_outdated.c).
+ * Since format 10 it includes an event without a payment ID, which may be the second event about the order's payment.
  *
  * A report is classified by what is known of its payment, then checked (payment_check.c) and applied (payment_settle.c).
  * payment_older.c decides in format 1.

@@ -60,13 +60,18 @@ void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t t
     due_heap_put(&e->returned, slot, (int64_t)p->returned);
 }
 
-/* Whether the order may have a payment whose ID the nodes do not know. */
-static bool may_have_unknown_payment(const struct engine *e, uint32_t order)
+/* Whether the order may have this very payment, although no ID shows it. */
+static bool may_have_unknown_payment(const struct engine *e, uint32_t order,
+                                     const struct command *c)
 {
     const struct order *o = order_at(e, order);
     struct hash128 key = key_of_order(e, order);
     bool has_money =
         o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
+    bool is_unnamed = str_equal(c->payment.event, c->key);
+    if (has_money && is_unnamed && rule_in_force(e, RULE_UNNAMED_PAYMENT_IS_REVIEWED)) {
+        return true;
+    }
     bool lacks_id = has_money && (key.low | key.high) == 0;
     if (order_may_be_outdated(e, order)) {
         return lacks_id || o->status == ORDER_EXPIRED;
@@ -79,7 +84,7 @@ static enum payment_review find_review(const struct engine *e, uint32_t order,
 {
     uint64_t id = c->payment.order;
     if (order != 0) {
-        bool unknown = may_have_unknown_payment(e, order) && payment_fits(e, order, c);
+        bool unknown = may_have_unknown_payment(e, order, c) && payment_fits(e, order, c);
         return unknown ? REVIEW_PAYMENT_UNKNOWN : REVIEW_NONE;
     }
     if (engine_may_have_lost(e, id)) {

@@ -255,8 +255,9 @@ struct command {
             int64_t amount;
             char currency[CURRENCY_SIZE + 1];
             /* PAYMENT_REPORT only; not part of what makes two reports the same */
-            int64_t paid_ms;       /* when the money was sent; 0: not known */
-            struct str event;      /* id of the event that reported it; empty: the key */
+            int64_t paid_ms; /* when the money was sent; 0: not known */
+            /* The ID of the event that reported it, or empty. It equals the key only if that event had no payment ID. */
+            struct str event;
             struct str unreadable; /* what the platform wrote and nobody can read; empty: nothing */
             /* Since format 5: the extras that were paid. They replace those of the order if they add up to the amount with
              * its order lines, and are ignored otherwise. */

@@ -25,9 +25,10 @@ static const struct {
                            "PostgreSQL, and this payment may have paid it." CHECK_FIRST},
     [REVIEW_ORDER_DELETED] = {"ORDER_DELETED", "Orders of that age have been deleted, and this "
                                                "payment may have paid one." CHECK_FIRST},
-    [REVIEW_PAYMENT_UNKNOWN] = {"PAYMENT_UNKNOWN",
-                                "This payment may have paid the order already, under data format 1 "
-                                "or before a data loss of PostgreSQL." CHECK_FIRST},
+    [REVIEW_PAYMENT_UNKNOWN] =
+        {"PAYMENT_UNKNOWN",
+         "This may be the payment that the order already has. holdfast lacks the "
+         "payment ID of one of the two, and cannot compare them." CHECK_FIRST},
 };
 
 const char *payment_review_code(enum payment_review review)

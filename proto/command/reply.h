@@ -55,7 +55,7 @@ enum ambiguity : uint8_t {
 const char *ambiguity_field(uint32_t ambiguity);
 
 /* The detail of RESULT_FORBIDDEN; 0: the order belongs to another user. */
-enum { FORBIDDEN_CATALOGUE = 1 };
+enum { FORBIDDEN_CATALOGUE = 1, FORBIDDEN_CHARGES = 2 };
 
 /* The detail of RESULT_ORDER_NOT_EXCHANGEABLE; 0: the order's status says why. */
 enum exchange_refusal { EXCHANGE_NO_UNITS = 1, EXCHANGE_NO_CHANGE = 2 };
@@ -117,7 +117,7 @@ enum payment_review {
     REVIEW_NONE = 0,
     REVIEW_ORDER_LOST = 1,      /* in a restore, or with events that PostgreSQL has lost */
     REVIEW_ORDER_DELETED = 2,   /* it was pruned, or forgotten by a cluster without a database */
-    REVIEW_PAYMENT_UNKNOWN = 3, /* the order was paid under format 1, or may be outdated */
+    REVIEW_PAYMENT_UNKNOWN = 3, /* the report or the order lacks the payment's ID */
 };
 const char *payment_review_code(enum payment_review review);   /* "ORDER_LOST"; "" for none */
 const char *payment_review_advice(enum payment_review review); /* sentences; "" for none */

@@ -134,9 +134,14 @@ REQUEST = (
                      "sender and the gateway."),
     Problem("FORBIDDEN", 403, "The caller does not have permission", Says("The order belongs to another user."), result=4,
             cases={"r->detail == FORBIDDEN_CATALOGUE":
-                   Says("Only API keys and staff can place or change the orders of a catalogue sale.")},
+                   Says("Only API keys and staff can place or change the orders of a catalogue sale."),
+                   "r->detail == FORBIDDEN_CHARGES":
+                   Says("The shop has calculated charges, such as delivery or tax, for the price of this order's goods.",
+                        "Choose goods with the same price, cancel the whole order and order again, or ask the shop to "
+                        "change it.")},
             cause="The caller's role does not permit this request, or the order or eligibility belongs to another user. If "
-                  "`field` is present, the role cannot set that field.",
+                  "`field` is present, the role cannot set that field. A user also cannot change the price of an order that "
+                  "[has charges](../guides/totals.md#when-the-goods-change).",
             solution="Use an API key with one of the [roles](http-api.md#authentication) that `detail` lists. If `detail` "
                      "names the gateway's credential, give the gateway "
                      "[another kind](../operations/credentials.md#kinds-and-permissions)."),

@@ -88,6 +88,9 @@ static void make_report(struct generator *g, const struct order_view *o, struct 
     if (uses(g, 8, 6)) {
         accept_late_payment(g, c);
     }
+    if (g->format >= 10 && c->payment.event.len > 0 && c->payment.paid_ms == 0) {
+        c->payment.event = c->key; /* it had no payment ID */
+    }
 }
 
 static bool has_changed_extras(const struct order_view *o)

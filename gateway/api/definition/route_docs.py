@@ -167,8 +167,8 @@ ORDERS = {
         [Extras](../guides/totals.md) are an order's delivery costs, taxes, fees and discounts. A back end sends `extras` with
         the order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
         Users and `manager` keys cannot set extras. A [payment event](../guides/payments.md#report-a-payment) can also carry
-        them. `extras_version` is the order's version in which the amounts of the extras last changed. A payment with an older
-        [`order_version`](../guides/totals.md#reject-an-outdated-checkout) does not replace them.
+        them. `extras_version` is the order's version in which the amounts of the extras last changed. After such a change, a
+        payment replaces them only if its [`order_version`](../guides/totals.md#reject-an-outdated-checkout) is at least that.
 
         The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
         [checkout](../guides/sale-page.md) and the order can be paid, it also has a `checkout_url` with the current total. A
@@ -192,8 +192,8 @@ ORDERS = {
         ended. If you omit `lines`, or no units remain, the whole order is cancelled.
         """,
         problems="NOT_FOUND (order), FORBIDDEN (another user's order), ORDER_NOT_CANCELLABLE, PAYMENT_PENDING (for users, or "
-                 "with `lines`); with `lines` then NOT_FOUND (SKU not in the order), CANCEL_TOO_LARGE, BACKLOG_FULL, "
-                 "CAPACITY (`orders_max`)"),
+                 "with `lines`); with `lines` then NOT_FOUND (SKU not in the order), CANCEL_TOO_LARGE, FORBIDDEN (charges), "
+                 "BACKLOG_FULL, CAPACITY (`orders_max`)"),
     "replaceOrder": Doc(
         """
         You can change an unpaid order without losing its units. holdfast atomically cancels the order and creates a new one
@@ -207,13 +207,15 @@ ORDERS = {
         Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
         refunded. The fields `replaced_by` on the old order and `replaces` on the new one link the two in responses, events and
         PostgreSQL. The new order keeps the [extras](routes.md#extras), except for the discounts if its order lines cost another
-        amount. `amount_max` applies to the order lines alone.
+        amount. A user cannot [change that amount](../guides/totals.md#when-the-goods-change) while the order has charges.
+        `amount_max` applies to the order lines alone.
 
         While [a payment is under way](../guides/payments.md#payments-that-take-days), the order has `"payment_pending": true`
         and a replacement or partial cancellation returns [`PAYMENT_PENDING`](problems.md#payment-pending).
         """,
         problems="NOT_FOUND (order), FORBIDDEN (another user's order), ORDER_NOT_CANCELLABLE, PAYMENT_PENDING, then the "
-                 "[checks for a new order](problems.md#checks-for-a-new-order) from step 3, except CLAIM_REQUIRED"),
+                 "[checks for a new order](problems.md#checks-for-a-new-order) from step 3, except CLAIM_REQUIRED, with "
+                 "FORBIDDEN (charges) after those of the order lines"),
     "extendOrder": Doc(
         """
         Postpones the deadline of an unpaid order, even after its sale has ended. The order keeps its units until the new

@@ -273,8 +273,9 @@ PAGE_OWN: Fields = {"own": field(list_of(TEXT), "with an API key: the fields tha
 # ---- payments ----
 
 TEXT_OR_INT: Schema = {"type": ["string", "integer", "null"]}
-ORDER_VERSION = field(INT, "the order's version when the checkout began; if the order's extras have changed since then, the "
-                           "payment's extras [can be ignored](../guides/totals.md#reject-an-outdated-checkout)", minimum=1)
+ORDER_VERSION = field(INT, "the order's version when the checkout began; if the order's extras have changed since then, or at "
+                           "all if this is absent, the payment's extras "
+                           "[are ignored](../guides/totals.md#reject-an-outdated-checkout)", minimum=1)
 PAYMENT_EVENT: Fields = {
     "payment_id": field(TEXT_OR_INT, "the platform's ID of this payment; default: the event's webhook-id"),
     "order_id": "OrderId",

@@ -60,7 +60,8 @@ const char *payment_explain_mismatch(const struct reply *r)
     }
     if (r->detail == MISMATCH_OUTDATED) {
         return "The payment's extras were ignored, because the order's extras have changed since "
-               "order_version.";
+               "order_version, or the payment has none. To accept them, report the payment again "
+               "with the order's current version as order_version.";
     }
     return NULL;
 }

@@ -24,6 +24,8 @@ const char *payment_explain_mismatch(const struct reply *r);
 /* payment_report.c: money came, COMMAND_PAYMENT_REPORT. done is payment_applied, or calls it. */
 void payment_submit_report(struct exchange *x, struct command *c, exchange_reply_cb done);
 void payment_applied(struct exchange *x, const struct command *c, const struct reply *r);
+/* The whole answer to a report whose payment ID is in use. */
+void payment_ignore_reused(struct exchange *x, const struct command *c);
 /* payment_refund.c: money went back at the platform, COMMAND_PAYMENT_REFUNDED. */
 void payment_submit_refund(struct exchange *x, struct command *c);
 /* payment_progress.c: a payment is under way, or has failed, COMMAND_PAYMENT_PROGRESS. */
@@ -32,5 +34,7 @@ void payment_submit_progress(struct exchange *x, struct command *c);
 /* payment_reference.c. Puts the order into one of these commands, if exactly one has the reference, and submits it; else a
  * fault says why there is none. */
 void payment_find_order(struct exchange *x, struct command *c, struct str reference);
+/* The same for a report or a refund that names no order: finds the order that its payment ID has paid. */
+void payment_find_by_id(struct exchange *x, struct command *c);
 
 #endif

@@ -12,7 +12,10 @@
  *
  * The platform repeats what it has told, and meanwhile the buyer may have ordered more. So the order that the payment has paid
  * comes before all these rules, and the node names it with the list. A concurrent report may pay after that read. Then the stored
- * answer refuses the report, and the paid orders with the reference are tried, newest first. */
+ * answer refuses the report, and the paid orders with the reference are tried, newest first.
+ *
+ * An event without an order is looked up by its payment ID alone, because the engine forgets that ID after the retention time.
+ * If either search needs PostgreSQL and that cannot answer, the event gets 503. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include <stdio.h>
@@ -99,6 +102,19 @@ static void read_orders(struct exchange *x, const struct command *c, exchange_re
     upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, UPSTREAM_NEWEST, done);
 }
 
+/* Encodes the command into x->command, where it waits while orders are read. Returns false after responding. */
+static bool keep_command(struct exchange *x, const struct command *c)
+{
+    uint8_t bytes[EXCHANGE_COMMAND_INLINE]; /* The texts of c can point into x->command. */
+    x->command.size = command_encode(c, bytes, sizeof bytes);
+    if (x->command.size == 0) {
+        problem_send(x, PROBLEM_INVALID_REQUEST, "", "The values contradict each other.");
+        return false;
+    }
+    memcpy(x->command.bytes, bytes, x->command.size);
+    return true;
+}
+
 /* ---- a payment that has paid another order before ---- */
 
 static void applied_or_other(struct exchange *x, const struct command *c, const struct reply *r);
@@ -136,6 +152,52 @@ static void applied_or_other(struct exchange *x, const struct command *c, const 
     }
 }
 
+/* ---- the payment ID alone ---- */
+
+static void found_by_id(struct exchange *x, const Holdfast__Response *r)
+{
+    /* A leader of release 0.7.0 cannot search, so the engine decides by what it remembers. */
+    bool is_unsupported = r != nullptr && r->status == HOLDFAST__STATUS__STATUS_MALFORMED;
+    if (!is_unsupported && !upstream_found(x, r)) {
+        return;
+    }
+    uint64_t order = is_unsupported ? 0 : r->orders->paid_order;
+    struct command c;
+    CHECK(command_decode(&c, x->command.bytes, x->command.size) == 0);
+    if (c.kind == COMMAND_PAYMENT_REFUNDED) {
+        if (order != 0) {
+            c.payment_refunded.order = order;
+        }
+        payment_submit_refund(x, &c);
+    } else if (order != 0) {
+        payment_ignore_reused(x, &c);
+    } else {
+        payment_submit_report(x, &c,
+                              x->refusal_memory[0] != '\0' ? applied_or_other : payment_applied);
+    }
+}
+
+/* x->refusal_memory has the event's reference, or is empty. */
+static void search_by_id(struct exchange *x, const struct command *c)
+{
+    char payment[KEY_SIZE_MAX + 1];
+    CHECK(str_copy(payment, sizeof payment, payment_id(c)));
+    if (!keep_command(x, c)) {
+        return;
+    }
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    list.payment = payment;
+    list.archive = true;
+    upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, UPSTREAM_NEWEST | UPSTREAM_ALL,
+                  found_by_id);
+}
+
+void payment_find_by_id(struct exchange *x, struct command *c)
+{
+    x->refusal_memory[0] = '\0';
+    search_by_id(x, c);
+}
+
 /* ---- the order that fits ---- */
 
 static void found(struct exchange *x, const Holdfast__Response *r)
@@ -148,9 +210,13 @@ static void found(struct exchange *x, const Holdfast__Response *r)
     if (order == 0) {
         order = choose(r->orders, c.kind, &count);
     }
-    if (c.kind == COMMAND_PAYMENT_REFUNDED) { /* without an order, the payment tells it */
+    if (c.kind == COMMAND_PAYMENT_REFUNDED) {
         c.payment_refunded.order = order;
-        payment_submit_refund(x, &c);
+        if (r->orders->paid_order != 0) {
+            payment_submit_refund(x, &c);
+        } else { /* the payment may have paid an order with another reference */
+            search_by_id(x, &c);
+        }
         return;
     }
     if (order == 0) {
@@ -164,21 +230,10 @@ static void found(struct exchange *x, const Holdfast__Response *r)
     c.payment.order = order;
     if (order == 0) {
         c.payment.unreadable = describe(c.payment.unreadable, x->refusal_memory, text);
+        search_by_id(x, &c);
+        return;
     }
     payment_submit_report(x, &c, r->orders->paid_order != 0 ? payment_applied : applied_or_other);
-}
-
-/* Encodes the command into x->command, where it waits while orders are read. Returns false after responding. */
-static bool keep_command(struct exchange *x, const struct command *c)
-{
-    uint8_t bytes[EXCHANGE_COMMAND_INLINE]; /* The texts of c can point into x->command. */
-    x->command.size = command_encode(c, bytes, sizeof bytes);
-    if (x->command.size == 0) {
-        problem_send(x, PROBLEM_INVALID_REQUEST, "", "The values contradict each other.");
-        return false;
-    }
-    memcpy(x->command.bytes, bytes, x->command.size);
-    return true;
 }
 
 void payment_find_order(struct exchange *x, struct command *c, struct str reference)

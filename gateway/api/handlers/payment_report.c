@@ -87,7 +87,7 @@ static bool is_nothing(const struct command *c)
 }
 
 /* It may be other money, which no order and no list has: whoever reads the log can look into it. */
-static void warn_reused(struct exchange *x, const struct command *c)
+void payment_ignore_reused(struct exchange *x, const struct command *c)
 {
     char order[ORDER_ID_TEXT_SIZE] = "none", money[MONEY_TEXT_SIZE];
     if (c->payment.order != 0) {
@@ -99,6 +99,9 @@ static void warn_reused(struct exchange *x, const struct command *c)
              "recorded anywhere",
              (int)c->key.len, c->key.ptr, order,
              money_format(c->payment.amount, c->payment.currency, money));
+    payment_ignore(x, result_code(RESULT_IDEMPOTENCY_KEY_REUSED),
+                   "This payment was already reported with a different order, amount or "
+                   "currency. The first report remains valid. Each payment needs its own ID.");
 }
 
 static void put_order(struct json_writer *w, const struct command *c, const struct reply *r)
@@ -173,10 +176,7 @@ void payment_applied(struct exchange *x, const struct command *c, const struct r
         }
         return;
     case RESULT_IDEMPOTENCY_KEY_REUSED:
-        warn_reused(x, c);
-        payment_ignore(x, result_code(RESULT_IDEMPOTENCY_KEY_REUSED),
-                       "This payment was already reported with a different order, amount or "
-                       "currency. The first report remains valid. Each payment needs its own ID.");
+        payment_ignore_reused(x, c);
         return;
     default:
         problem_send_reply(x, r);

@@ -62,7 +62,8 @@ static void make_report(struct command *c, const struct payment_body *body, stru
     c->payment.amount = body->amount;
     memcpy(c->payment.currency, body->currency, sizeof c->payment.currency);
     c->payment.paid_ms = body->paid_ms;
-    c->payment.event = body->id.len > 0 ? event : (struct str){"", 0};
+    /* An event ID that equals the key tells the engine that the event had no payment ID. */
+    c->payment.event = str_equal(body->id, event) ? STR_LITERAL("") : event;
     c->payment.unreadable = str_from(body->unreadable);
     c->payment.has_extras = body->has_extras;
     c->payment.extras = body->extras;
@@ -104,6 +105,8 @@ static void record(struct exchange *x, const struct payment_body *body, struct s
     }
     if (body->reference.len > 0) {
         payment_find_order(x, &c, body->reference);
+    } else if (body->order == 0 && body->id.len > 0) {
+        payment_find_by_id(x, &c);
     } else if (body->refunded) {
         payment_submit_refund(x, &c);
     } else {

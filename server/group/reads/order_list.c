@@ -89,8 +89,6 @@ const char *order_list_open(struct order_list *l, const Holdfast__List *request)
         return "reference: at most 64 bytes";
     } else if (!str_copy(l->payment, sizeof l->payment, str_from(request->payment))) {
         return "payment: at most 128 bytes";
-    } else if (l->payment[0] != '\0' && f->reference.len == 0) {
-        return "payment: requires a reference";
     } else if (!read_cursor(l, str_from(request->cursor))) {
         return "the cursor is not valid: start again without a cursor";
     }
@@ -377,8 +375,13 @@ bool order_list_answer(const struct order_list *l, const struct engine *e,
     if (!order_list_page(l, e, source, rows, &p, arena)) {
         return false;
     }
+    uint64_t paid_order = find_paid_order(l, e, rows);
+    bool is_partial = source == ORDER_LIST_ARCHIVE && rows == nullptr;
+    if (is_partial && l->payment[0] != '\0' && paid_order == 0) {
+        return false; /* the payment may belong to an older order with the same reference */
+    }
     views_put_orders(p.orders, p.count, response, arena);
-    response->orders->paid_order = find_paid_order(l, e, rows);
+    response->orders->paid_order = paid_order;
     if (p.next != 0) {
         char *cursor = response->next_cursor = arena_alloc(arena, CURSOR_SIZE);
         cursor[0] = 'o';

@@ -85,7 +85,8 @@ struct order_page {
 bool order_list_page(const struct order_list *l, const struct engine *e,
                      enum order_list_source source, const struct archive_answer *rows,
                      struct order_page *page, struct arena *arena);
-/* Makes the same page the response's body, with a cursor to the next. */
+/* Makes the same page the response's body, with a cursor to the next. It is also false if only PostgreSQL can tell whether the
+ * list's payment has paid an order. */
 bool order_list_answer(const struct order_list *l, const struct engine *e,
                        enum order_list_source source, const struct archive_answer *rows,
                        Holdfast__Response *response, struct arena *arena);

@@ -1,9 +1,10 @@
-/* order_read: one read that goes on in PostgreSQL, as order_reads.c, history_reads.c, audit_reads.c, draw_reads.c and
- * missing_reads.c see it.
+/* order_read: one read that goes on in PostgreSQL, as order_reads.c, history_reads.c, audit_reads.c, draw_reads.c,
+ * missing_reads.c and payment_reads.c see it.
  * Nobody else includes this. */
 #ifndef SERVER_GROUP_ORDER_READ_H
 #define SERVER_GROUP_ORDER_READ_H
 
+#include "engine/views/payment_find.h"
 #include "server/group/reads/order_list.h"
 #include "server/group/reads/order_reads.h"
 
@@ -29,6 +30,7 @@ struct order_read {
     struct missing *missing;       /* of orders whose units are missing; else NULL */
     struct history *history;       /* of one; else NULL */
     struct archive_history *audit; /* of the audit log: what is asked; else NULL */
+    struct payment_orders payment; /* of a search by list.payment alone */
     struct draw_question {
         uint64_t position, entries; /* of the page's first entry; of the whole list */
         uint32_t limit;
@@ -80,5 +82,10 @@ void draw_reads_take(struct order_reads *reads, struct requester *from,
 void missing_reads_take(struct order_reads *reads, struct requester *from,
                         const Holdfast__Request *request);
 void missing_free(struct missing *l);
+
+/* ---- payment_reads.c ---- */
+
+/* Answers a list that has a payment and no reference, and frees the read. */
+void payment_reads_take(struct order_read *r);
 
 #endif

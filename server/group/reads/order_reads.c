@@ -255,6 +255,8 @@ static void take_list(struct order_reads *reads, struct requester *from,
     if (wrong != NULL) {
         order_read_refuse(r, HOLDFAST__STATUS__STATUS_MALFORMED, wrong);
         order_read_free(r);
+    } else if (r->list.payment[0] != '\0' && r->list.filter.reference.len == 0) {
+        payment_reads_take(r);
     } else if (has_archive(reads)) {
         order_read_gather(r);
     } else {

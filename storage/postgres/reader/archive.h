@@ -141,8 +141,10 @@ struct archive_list {
     uint32_t shards;     /* of the cluster: a list lacks none */
     uint32_t user_shard; /* with filter->user */
     uint64_t persisted;
-    bool with_consumed;       /* as DETAIL_CONSUMED */
-    struct str payment;       /* with filter->reference: asks for paid_order too; empty: does not */
+    bool with_consumed; /* as DETAIL_CONSUMED */
+    /* With filter->reference, it asks for paid_order too. Without, it replaces the filter: the list has the orders that were paid
+     * with this ID and one of PAYMENT_SUFFIXES, each with its payment. Empty: neither. */
+    struct str payment;
     struct archive_skus skus; /* with filter->sku; without any, orders of all SKUs match */
 };
 void archive_list_orders(struct archive *a, const struct archive_list *list, archive_cb cb,

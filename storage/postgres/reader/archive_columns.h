@@ -14,7 +14,7 @@ enum archive_column {
     COLUMN_PAID_ORDER,
     COLUMN_ID,
     COLUMN_WRITTEN_OFF_EVENT,
-    COLUMN_PAYMENT, /* id of the one that the order was paid with. Lists leave it out: it is for recalls */
+    COLUMN_PAYMENT, /* id of the one that the order was paid with. Only a list by payment has it */
     COLUMN_LINES, /* for each order line: its numbers, each with a comma, then its SKU and a line feed */
     COLUMN_EXTRAS,
     COLUMN_ENCODING,

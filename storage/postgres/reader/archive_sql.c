@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "engine/views/payment_find.h"
 #include "proto/record/records.h"
 #include "storage/postgres/connection/sql_literal.h"
 #include "storage/postgres/reader/archive_columns.h"
@@ -165,6 +166,28 @@ static void put_first_id_since(struct text *sql, const uint32_t *shard, int64_t 
                  partition);
 }
 
+static bool is_by_payment(const struct archive_question *q)
+{
+    return q->payment[0] != '\0' && q->filter.reference.len == 0;
+}
+
+/* The window of a list by payment. OFFSET 0 makes the search begin at the index of payment IDs. */
+static void put_orders_of_payment(const struct archive_question *q, struct text *sql)
+{
+    text_appendf(
+        sql,
+        "SELECT o.*, p.payment_id FROM (SELECT DISTINCT ON (order_id) order_id, shard, payment_id"
+        " FROM (SELECT * FROM holdfast.payments"
+        " WHERE outcome IN ('paid', 'refund_due') AND payment_id IN (");
+    for (size_t i = 0; i < PAYMENT_SUFFIX_COUNT; i++) {
+        text_appendf(sql, "%s", i > 0 ? ", " : "");
+        sql_put_literal(sql, str_from(q->payment));
+        text_appendf(sql, " || '%s'", PAYMENT_SUFFIXES[i]);
+    }
+    text_appendf(sql, ") OFFSET 0) y) p, LATERAL (SELECT * FROM holdfast.orders"
+                      " WHERE id = p.order_id AND shard = p.shard OFFSET 0) o");
+}
+
 /* What an index finds: the orders in question, newest first. */
 static void put_window(const struct archive_question *q, uint32_t limit, struct text *sql)
 {
@@ -298,7 +321,11 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
     bool is_lazy = order_filter_selects_units(f);
     bool windowed = is_lazy || f->statuses != 0 || f->from_ms != 0 || f->to_ms != 0;
     text_appendf(sql, "WITH w AS %sMATERIALIZED (", windowed && !is_lazy ? "" : "NOT ");
-    put_window(q, window_rows(q), sql);
+    if (is_by_payment(q)) {
+        put_orders_of_payment(q, sql);
+    } else {
+        put_window(q, window_rows(q), sql);
+    }
     text_appendf(sql, "), page AS (");
     put_page_orders(q, sql);
     text_appendf(sql,
@@ -323,12 +350,12 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
         text_appendf(sql, ", (SELECT 0");
     }
     text_appendf(sql, "),");
-    if (q->payment[0] != '\0') {
+    if (q->payment[0] != '\0' && !is_by_payment(q)) {
         put_paid_order(q, sql);
     } else {
         text_appendf(sql, " 0");
     }
-    text_appendf(sql, ", r.id, 0, NULL, ");
+    text_appendf(sql, ", r.id, 0, %s, ", is_by_payment(q) ? "r.payment_id" : "NULL");
     put_line("r.consumed", "0", sql);
     put_fields(sql);
     text_appendf(sql, " FROM (SELECT 1) AS always LEFT JOIN (");

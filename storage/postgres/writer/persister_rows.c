@@ -346,7 +346,7 @@ static void put_payment(struct text *t, const struct persister_event *e)
     at = field_str(at, outcome_name(e));
     at = field_str(at, e->payment);
     at = field_text_or_null(at, e->reason);
-    at = field_text_or_null(at, e->note);
+    at = str_equal(e->note, e->payment) ? field_null(at) : field_text_or_null(at, e->note);
     at = e->paid_ms != 0 ? field_time(at, e->paid_ms) : field_null(at);
     grow_to(t, at);
 }

@@ -172,7 +172,8 @@ class RecalledOrders(unittest.TestCase):
         self.assertEqual(self.cluster.stage.pay(order_id, "evt-1", amount).status, 200)
 
         def went_back(total, second):
-            body = json.dumps({"type": "payment.refunded", "payment_id": "evt-1", "order_id": order_id, "currency": "EUR",
+            named = {} if second in (2, 3) else {"order_id": order_id}
+            body = json.dumps({"type": "payment.refunded", "payment_id": "evt-1", **named, "currency": "EUR",
                                "refunded_amount": total, "as_of": 1795363200 + second}).encode()
             stage = self.cluster.stage
             answer = stage.call("POST", "/v1/payments/events", body, headers=stage.signature(f"evt-{second}", body))

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Events that name a reference stay with the order that their payment paid, after the stored response has expired.
+"""Events that name a reference or no order stay with the order that their payment paid, after the stored response has expired.
 
 Usage: reference_payments.py BUILD [NAME …]
 """
@@ -76,15 +76,28 @@ def test_orders_in_memory():
     available = adjust_stock()
     wait("the stored responses expire", keys_have_expired, PATIENCE_S, 0.1)
     check_events("ann", orders)
+    expect("refunded", orders[0], None, "refunded", orders[0])
 
 
 def test_archived_orders():
     orders, oldest, reused = buy_six("bob"), buy("bob", "regular"), buy("bob", "first")
+    alone, by_staff, mislabelled, wrong = (buy("bob", f"own-{number}") for number in range(4))
+    ctl("order", "refund", wrong, "--restock")
+    right = place("bob", "right")
+    ctl("order", "pay", right, "--idempotency-key", f"{wrong}-corrected")
     for _ in range(PAGE):
         place("cho", "regular")
     wait("the orders leave memory", lambda: DEMO.ctl_succeeds("user", "erase", "bob", "--dry-run"), PATIENCE_S, 0.1)
     check_events("bob", orders)
     expect("succeeded", oldest, "regular", "paid", oldest)
+    for reference in None, "unknown":
+        expect("succeeded", alone, reference, "ignored", None)
+    assert not to_return()
+    expect("refunded", alone, None, "refunded", alone)
+    expect("refunded", mislabelled, "regular", "refunded", mislabelled)
+    expect("refunded", wrong, None, "refunded", right)
+    expect("refunded", "never'paid", None, "ignored", None)
+    assert ctl("payment", "refunded", by_staff, "--total", "1000", "--currency", "EUR")["order_id"] == by_staff
     other = place("bob", "second")
     expect("succeeded", reused, "second", "paid", other)  # With another reference, the ID is that of a new payment.
     audit()

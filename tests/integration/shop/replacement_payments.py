@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
-"""The order_version of a payment for an order that was replaced, partly cancelled or handed over.
+"""The order_version of a payment for an order that was replaced, partly cancelled or handed over, and other reports
+that may not fit their order.
 
 Usage: replacement_payments.py BUILD [NAME …]
 """
 import itertools
 
 import harness
-from clients.demo_shop import audit, http, open_sale, report
-from demo_cluster import ctl, demo, rows
+from clients.demo_shop import audit, http, open_sale, report, user_token
+from demo_cluster import DEMO, ctl, demo, rows
 
 VOUCHER = {"label": "Voucher", "amount": -200}
 DELIVERY = {"label": "Delivery", "amount": 490}
@@ -126,8 +127,41 @@ def test_other_refusals_are_unchanged():
     audit()
 
 
+def test_extras_without_a_version_predate_every_change():
+    order = set_extras(place(VOUCHER))
+    rejected = report("unversioned", order, "p-unversioned", 1800, extras=[VOUCHER])
+    assert rejected["reason"] == "AMOUNT_MISMATCH" and "current version" in rejected["detail"], rejected
+    assert report("unversioned", order, "p-unversioned", 1800, extras=[VOUCHER], order_version=2)["outcome"] == "paid"
+    assert report("hosted", place(), "p-hosted", 2490, extras=[DELIVERY])["outcome"] == "paid"
+    assert ctl("order", "pay", set_extras(place(VOUCHER)), "--extra", "Delivery=490")["status"] == "paid"
+
+
+def test_buyer_cannot_outdate_charges():
+    order, token = place(DELIVERY, user_id="eve"), user_token("eve")
+
+    def ask(action, quantity, status):
+        return DEMO.expect(status, "POST", f"/v1/orders/{order}/{action}", {"lines": lines(quantity)}, key=next(NAMES),
+                           headers={"Authorization": f"Bearer {token}"}).json
+
+    for action in "replace", "cancel":
+        assert "charges" in ask(action, 1, 403)["detail"]
+    assert ask("replace", 2, 201)["amount"] == 2490
+
+
+def test_second_event_without_payment_id_is_reviewed():
+    order = place()
+    assert report("first-event", order, None, 2000)["outcome"] == "paid"
+    assert report("second-event", order, None, 2000)["review_reason"] == "PAYMENT_UNKNOWN"
+    assert "review_reason" not in report("same-id", order, "same-id", 2000)
+    audit()
+    assert rows("""SELECT payment_id, event_id, review_reason FROM holdfast.payments
+                    WHERE payment_id IN ('first-event', 'second-event', 'same-id') ORDER BY sequence""") == [
+        "first-event||", "second-event||PAYMENT_UNKNOWN", "same-id||"]
+
+
 if __name__ == "__main__":
     with demo():
+        ctl("cluster", "format", "raise", "--to", "10", "--yes")
         ctl("sku", "put", "mug")
         ctl("sku", "adjust", "mug", "+100")
         open_sale("mugs", "--offer", "mug=1000,max=3", "--units-per-user", "3")

@@ -1,4 +1,6 @@
 """A shop and its payment platform at the cluster of demo_cluster.demo(). sell() opens the sale `spring`."""
+import base64
+import hmac
 import json
 import pathlib
 import time
@@ -15,6 +17,16 @@ def http(method, path, body=None, key=None, status=200):
     if method == "GET":
         path += ("&" if "?" in path else "?") + "consistency=strong"
     return DEMO.expect(status, method, path, body, who="admin", key=key, listener="admin").json
+
+
+def user_token(user):
+    def encode(data):
+        return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+    secret = pathlib.Path(ENVIRONMENT["HOLDFAST_USER_TOKEN_SECRET_FILE"]).read_bytes().split()[0]
+    parts = {"alg": "HS256", "typ": "JWT"}, {"sub": user, "exp": int(time.time()) + 3600}
+    signed = ".".join(encode(json.dumps(part).encode()) for part in parts)
+    return signed + "." + encode(hmac.digest(secret, signed.encode(), "sha256"))
 
 
 def open_sale(sale, *options):

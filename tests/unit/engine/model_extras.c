@@ -1,6 +1,8 @@
 /* The extras of an order, and what its units are worth. */
 #include "tests/unit/engine/model_parts.h"
 
+#include "tests/unit/engine/model_commands.h"
+
 int64_t model_goods(const struct model_order *o)
 {
     int64_t amount = 0;
@@ -40,6 +42,10 @@ bool model_is_outdated(const struct model *m, const struct command *c, uint64_t 
 {
     uint64_t id = c->payment.order, since = c->payment.order_version;
     uint64_t inherited = 0;
+    if (since == 0 && m->format >= 10 && c->kind == COMMAND_PAYMENT_REPORT &&
+        c->payment.has_extras) {
+        since = 1;
+    }
     for (int at; since != 0 && (at = model_find_order(m, id)) >= 0; since = 1) {
         uint64_t version = m->orders[at].extras_version;
         if (version > since && version != inherited) {
@@ -49,6 +55,20 @@ bool model_is_outdated(const struct model *m, const struct command *c, uint64_t 
         id = id != paid ? m->orders[at].replaced_by : 0;
     }
     return false;
+}
+
+bool model_buyer_outdates_charges(struct model *m, const struct command *c,
+                                  const struct model_order *was, const struct model_order *o)
+{
+    const char *currency = o->currency[0] != '\0' ? o->currency : m->sales[o->sale].now.currency;
+    bool same_cost = model_goods(o) == model_goods(was) && strcmp(currency, was->currency) == 0;
+    bool has_charge = false;
+    for (uint32_t i = 0; i < was->extras.count; i++) {
+        has_charge = has_charge || was->extras.items[i].amount >= 0;
+    }
+    bool outdates = m->format >= 10 && model_sender(c).len > 0 && has_charge && !same_cost;
+    m->reached[PATH_BUYER_OUTDATES_CHARGES] += outdates;
+    return outdates;
 }
 
 bool model_brings_extras(const struct model *m, const struct model_order *o,

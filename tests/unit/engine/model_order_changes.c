@@ -135,6 +135,10 @@ enum result model_order_replace(struct model *m, const struct command *c, struct
     if (r->line != 0) {
         return model_not_found(r, SUBJECT_SKU);
     }
+    if (model_buyer_outdates_charges(m, c, &m->orders[old], &o)) {
+        r->detail = FORBIDDEN_CHARGES;
+        return RESULT_FORBIDDEN;
+    }
     refusal = model_check_order(m, &o, &m->orders[old], mention, r);
     if (refusal != RESULT_OK) {
         return refusal;
@@ -201,6 +205,11 @@ enum result model_order_cancel(struct model *m, const struct command *c, struct 
             rest.lines[rest.lines_count++] = left.lines[i];
         }
     }
+    memcpy(rest.currency, was->currency, 4);
+    if (rest.lines_count > 0 && model_buyer_outdates_charges(m, c, was, &rest)) {
+        r->detail = FORBIDDEN_CHARGES;
+        return RESULT_FORBIDDEN;
+    }
     if ((rest.lines_count > 0 && !model_room_beside_margin(m, 2)) ||
         (was->status == ORDER_PAID && !model_room_beside_margin(m, 1 + model_has_shipped(was)))) {
         return RESULT_BACKLOG_FULL;
@@ -214,7 +223,6 @@ enum result model_order_cancel(struct model *m, const struct command *c, struct 
         return RESULT_OK;
     }
     rest.pay_by = was->pay_by;
-    memcpy(rest.currency, was->currency, 4);
     model_place_instead(m, old, &rest, c, r);
     return RESULT_OK;
 }

@@ -116,6 +116,8 @@ int64_t model_extras_sum(const struct extras *x);
 bool model_same_extras(const struct extras *a, const struct extras *b);
 void model_set_extras(struct model_order *o, const struct extras *x);
 /* The shop has changed extras since the payment's checkout began. paid: the order that the named one has become. */
+bool model_buyer_outdates_charges(struct model *m, const struct command *c,
+                                  const struct model_order *was, const struct model_order *o);
 bool model_is_outdated(const struct model *m, const struct command *c, uint64_t paid);
 /* The payment brings extras that add up to its amount with the order lines. */
 bool model_brings_extras(const struct model *m, const struct model_order *o,

@@ -40,6 +40,9 @@
     X(CLAIM_KEPT, "dispute: claim kept")                                                           \
     X(REVIEW_LOST, "review: lost")                                                                 \
     X(REVIEW_DELETED, "review: deleted")                                                           \
+    X(REVIEW_UNNAMED, "review: no payment ID")                                                     \
+    X(BUYER_OUTDATES_CHARGES, "buyer would outdate charges")                                       \
+    X(PAYMENT_STAYS_KNOWN, "payment ID stays with its order")                                      \
     X(REVIEW_UNKNOWN, "review: unknown payment")                                                   \
     X(ORDER_OUTDATED, "order: outdated")                                                           \
     X(EXCHANGE_UNPAID, "exchange: unpaid")                                                         \

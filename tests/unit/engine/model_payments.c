@@ -534,10 +534,15 @@ static void take_extras(struct model *m, struct model_order *o, const struct com
 }
 
 /* It got its money under format 1. */
-static bool lacks_payment_id(const struct model *m, const struct model_order *o)
+static bool lacks_payment_id(struct model *m, const struct model_order *o, const struct command *c)
 {
     bool has_money =
         o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
+    if (m->format >= 10 && has_money && c->kind == COMMAND_PAYMENT_REPORT &&
+        str_equal(c->payment.event, c->key)) {
+        m->reached[PATH_REVIEW_UNNAMED]++;
+        return true;
+    }
     if (model_row_is_suspect(m, o)) {
         return o->status == ORDER_EXPIRED || (has_money && o->payment.ptr == NULL);
     }
@@ -713,7 +718,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     struct model_event *v = model_add_order_event(m, kind, order);
     describe(v, c, refusal != RESULT_OK ? result_code(refusal) : "");
     if (m->format >= 6 && refusal == RESULT_ORDER_NOT_PAYABLE && matches &&
-        lacks_payment_id(m, o)) {
+        lacks_payment_id(m, o, c)) {
         m->reached[PATH_REVIEW_UNKNOWN]++;
         v->review = REVIEW_PAYMENT_UNKNOWN;
     }
@@ -751,7 +756,8 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         enum payment_review review = REVIEW_NONE;
         if (result == RESULT_NOT_FOUND) {
             review = model_review_of_unknown(m, c->payment.order);
-        } else if (result == RESULT_ORDER_NOT_PAYABLE && lacks_payment_id(m, &m->orders[order]) &&
+        } else if (result == RESULT_ORDER_NOT_PAYABLE &&
+                   lacks_payment_id(m, &m->orders[order], c) &&
                    model_payment_fits(m, &m->orders[order], c)) {
             review = REVIEW_PAYMENT_UNKNOWN;
         }

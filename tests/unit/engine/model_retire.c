@@ -244,6 +244,15 @@ static void retire_answer(struct model *m, int answer)
         a->due = model_retention_end(m, a->sale, 0);
         return;
     }
+    int paid = a->reply.result == RESULT_OK ? model_find_order(m, a->reply.order) : -1;
+    if (m->format >= 10 && m->no_database && paid >= 0 && str_equal(a->scope, STR_LITERAL("pay")) &&
+        str_equal(m->orders[paid].payment, a->key)) {
+        a->due = model_retention_end(m, m->orders[paid].sale, m->orders[paid].changed);
+        if (a->due > m->time) {
+            m->reached[PATH_PAYMENT_STAYS_KNOWN]++;
+            return;
+        }
+    }
     a->gone = true;
     model_slot_give(&m->answer_slots, a->slot);
 }

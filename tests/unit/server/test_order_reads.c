@@ -118,6 +118,7 @@ static struct {
     int64_t shipped_changes[LISTED_MAX]; /* of a stock history, whose `ids` are sequences */
     size_t ids_count;
     char cursor[80];
+    uint64_t paid_order;
     size_t money_count; /* payments and refunds of an order, and the last of them */
     int64_t refunded_amount, returned_ms;
 } got;
@@ -131,6 +132,7 @@ static void respond_cb(struct requester *r, const Holdfast__Response *response)
     got.ids_count = 0;
     snprintf(got.cursor, sizeof got.cursor, "%s", response->next_cursor);
     if (response->body_case == HOLDFAST__RESPONSE__BODY_ORDERS) {
+        got.paid_order = response->orders->paid_order;
         for (size_t i = 0; i < response->orders->n_items; i++) {
             got.ids[got.ids_count++] = response->orders->items[i]->id;
         }
@@ -634,6 +636,52 @@ static void acknowledge_all(void)
     }
 }
 
+static void find_payment(const char *payment, const char *reference)
+{
+    Holdfast__List body = HOLDFAST__LIST__INIT;
+    Holdfast__Request request = HOLDFAST__REQUEST__INIT;
+    body.payment = (char *)(uintptr_t)payment;
+    body.reference = (char *)(uintptr_t)reference;
+    body.archive = true;
+    request.body_case = HOLDFAST__REQUEST__BODY_LIST_ORDERS;
+    request.list_orders = &body;
+    assert_true(order_reads_take(reads, &caller, &request));
+}
+
+static uint64_t set_reference(uint64_t order, const char *reference)
+{
+    struct command c = {.kind = COMMAND_ORDER_REFERENCE};
+    c.order_reference.order = order;
+    c.order_reference.reference = str_from(reference);
+    assert_int_equal(apply(2000, &c).result, RESULT_OK);
+    return order;
+}
+
+/* While PostgreSQL is away, only a payment that memory knows is found. Any other may have paid an archived order. */
+static void test_an_old_payment_needs_postgres(void **unused)
+{
+    (void)unused;
+    raise_to_format_9();
+    uint64_t old = set_reference(sell("old"), "R");
+    acknowledge_all();
+    uint64_t unpersisted = sell("unpersisted");
+    pass_time(CLOSES_MS + RETENTION_MS + 1);
+    assert_true(!in_memory(old) && in_memory(unpersisted));
+    put_sale("T", 1000000);
+    (void)set_reference(place("T", "new"), "R");
+    const char *references[] = {"", "R"};
+    for (size_t i = 0; i < ARRAY_COUNT(references); i++) {
+        got.away = false;
+        find_payment("old", references[i]);
+        answer_away();
+        assert_true(got.away);
+    }
+    find_payment("unpersisted", "");
+    assert_int_equal(asked.count, ARRAY_COUNT(references));
+    assert_false(got.away);
+    assert_int_equal(got.paid_order, unpersisted);
+}
+
 /* Lists a page of unshipped orders. PostgreSQL finds this order, and has not searched below it. */
 static void list_unshipped(uint64_t found)
 {
@@ -739,6 +787,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_list_without_order, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_payment_is_persisted_within_one_read, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_an_old_payment_needs_postgres, setup, teardown),
         cmocka_unit_test_setup_teardown(test_the_search_ends_with_the_last_unshipped_unit, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_shipment_in_memory_and_in_postgres_counts_once,

@@ -308,7 +308,9 @@ static enum ctl_exit replay_payment(struct losses *l, const struct history *h, b
                                     .amount = losses_number(h->paid, "amount"),
                                     .event = restore_key_payment_event(),
                                     .unreadable = STR_LITERAL(""),
-                                    .has_extras = true}};
+                                    .has_extras = true,
+                                    /* The lost cluster had accepted these extras. */
+                                    .order_version = ORDER_VERSION_MAX}};
     struct reply reply;
     (void)str_copy(c.payment.currency, sizeof c.payment.currency,
                    str_from(losses_text(h->paid, "currency")));

@@ -339,7 +339,7 @@ static const struct ctl_command rows[] = {
        {"total", CTL_U64, "AMOUNT", "sum of all its refunds and chargebacks (such as 4.90)",
         .max = INT64_MAX, .flags = CTL_REQUIRED | CTL_MONEY},
        {"currency", CTL_TEXT, "CODE", "ISO 4217 currency code, such as EUR", .flags = CTL_REQUIRED},
-       {"order", CTL_ORDER, "ORDER", "order that the payment was for"},
+       {"order", CTL_ORDER, "ORDER", "order that the payment was for (default: found by the payment id)"},
        {"as-of", CTL_TIME, "TIME", "when the total was valid; required for a total of 0"},
        REASON_OPTION),
      .role = CTL_WRITER, .run = payment_refunded_run},

@@ -389,6 +389,9 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
                    : ctl_refuse_not_found(ctl);
     }
     Holdfast__Order *o = response->orders->items[0];
+    if (command.payment.has_extras) { /* the operator states them for the order as it is now */
+        command.payment.order_version = o->version;
+    }
     rv = apply_extras(ctl, o, &command);
     find_amount(ctl, o, &command);
     char late_id[KEY_SIZE_MAX + 1] = "";

@@ -67,6 +67,31 @@ enum ctl_exit payment_returned_run(struct ctl *ctl)
     return CTL_OK;
 }
 
+/* Finds the order that a payment has paid, which the engine forgets after the retention time. *order stays 0 if there is none. */
+static enum ctl_exit find_paid_order(struct ctl *ctl, const char *payment, uint64_t *order)
+{
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    list.archive = true;
+    list.payment = ctl_lend(payment);
+    const struct ctl_question *question = ASK(LIST_ORDERS, &list, CLIENT_TARGET_LEADER);
+    Holdfast__Response *response;
+    const char *wrong;
+    enum ctl_exit rv = ctl_ask_quietly(ctl, question, &response, &wrong);
+    if (response != nullptr && response->status == HOLDFAST__STATUS__STATUS_MALFORMED) {
+        ctl_free(response); /* a leader of release 0.7.0 cannot search */
+        return CTL_OK;
+    }
+    if (rv != CTL_OK && ctl->session != nullptr) { /* once more, with the reason if it fails */
+        ctl_free(response);
+        rv = ctl_ask(ctl, question, &response);
+    }
+    if (rv == CTL_OK) {
+        *order = response->orders->paid_order;
+    }
+    ctl_free(response);
+    return rv;
+}
+
 enum ctl_exit payment_refunded_run(struct ctl *ctl)
 {
     const char *payment = ctl_text(ctl, "PAYMENT"), *currency = ctl_text(ctl, "currency");
@@ -89,6 +114,9 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
     if (rv == CTL_OK && command.payment_refunded.as_of_ms > now_ms + CLOCK_DIFFERENCE_MS) {
         return ctl_usage(ctl, "--as-of must not be in the future, because holdfast would ignore "
                               "the platform's reports until then");
+    }
+    if (rv == CTL_OK && command.payment_refunded.order == 0) {
+        rv = find_paid_order(ctl, payment, &command.payment_refunded.order);
     }
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv != CTL_OK) {

@@ -369,6 +369,21 @@ static bool repeat_import(struct random_commands *r)
     return false;
 }
 
+/* PostgreSQL loses events, and an order that has left memory is then shipped. Returns false if there is none. */
+static bool ship_after_loss(struct random_commands *r)
+{
+    const struct model *m = r->model;
+    for (const struct model_order *o = m->orders; o < m->orders + m->orders_count; o++) {
+        if (is_past_purchase(o) && generator_recall(&r->generator, o->id, &r->step[1])) {
+            generator_command(&r->generator, COMMAND_LOSS_RECORD, &r->step[0]);
+            r->step[2] = (struct command){.kind = COMMAND_ORDER_SHIP, .order_ship.order = o->id};
+            r->step_count = 3;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Stories that random commands rarely tell. Returns false if the step is to be an ordinary one. */
 static bool begin_rare_story(struct random_commands *r)
 {
@@ -379,7 +394,8 @@ static bool begin_rare_story(struct random_commands *r)
                (generator_one_in(g, 32) && repeat_import(r));
     }
     return r->theme == THEME_AFTER_SALE && g->format >= 7 && !r->model->no_database &&
-           generator_one_in(g, 8) && hand_over_to_past_buyer(r);
+           ((generator_one_in(g, 8) && hand_over_to_past_buyer(r)) ||
+            (g->format >= 9 && generator_one_in(g, 32) && ship_after_loss(r)));
 }
 
 /* Returns false if the step is to be an ordinary one. */
