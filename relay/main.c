@@ -188,6 +188,10 @@ int main(int argc, char **argv)
     if (wrong == NULL && !connect_url_is_good(config.postgres_url, why)) {
         wrong = why;
     }
+    if (wrong == NULL && option_is_on_command_line(&options, &given.postgres_url) &&
+        !connect_url_fits_command_line(given.postgres_url, "--postgres-url", why)) {
+        wrong = why;
+    }
     wrong = wrong == NULL ? read_retries(&config.ladder) : wrong;
     secret_file_warn(given.ca_file, TRUST_FILE);
     if (wrong != NULL) {

@@ -301,7 +301,11 @@ static enum options_result read_postgres_url(char buffer[static POSTGRES_URL_SIZ
 static enum options_result read_postgres(struct node_options *o)
 {
     const char *url;
-    char error[512];
+    char error[CONNECT_ERROR_SIZE];
+    if (option_is_on_command_line(&options, &raw.postgres_url) &&
+        !connect_url_fits_command_line(raw.postgres_url, "--postgres-url", error)) {
+        return invalid(error, NULL);
+    }
     if (read_postgres_url(postgres_url, &url) != OPTIONS_OK) {
         return OPTIONS_INVALID;
     }

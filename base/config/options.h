@@ -89,6 +89,9 @@ void options_print_version(const struct options *o);
 /* By flag, environment or file: it is not the default. */
 bool option_is_given(const struct options *o, const void *value);
 
+/* By a flag, which every user of the machine can see. */
+bool option_is_on_command_line(const struct options *o, const void *value);
+
 /* Says where the value of the last options_parse came from: "--listen", "HOLDFAST_LISTEN in the
  * environment", "/etc/holdfast/node.ini:7", "default". value is that of the table. */
 #define OPTION_ORIGIN_SIZE 256

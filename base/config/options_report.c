@@ -33,6 +33,11 @@ bool option_is_given(const struct options *o, const void *value)
     return option_origins[find_value(o, value)].source != SOURCE_DEFAULT;
 }
 
+bool option_is_on_command_line(const struct options *o, const void *value)
+{
+    return option_origins[find_value(o, value)].source == SOURCE_FLAG;
+}
+
 void option_describe_origin(const struct options *o, const void *value,
                             char origin[static OPTION_ORIGIN_SIZE])
 {

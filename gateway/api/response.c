@@ -285,6 +285,14 @@ static bool may_be_too_new(const struct exchange *x)
 
 void problem_send_missing(struct exchange *x, const char *subject)
 {
+    /* The response is the same for a draft and for a sale that does not exist, so it reveals neither. */
+    if (x->caller.role == ROLE_ANYONE && x->http.listener->number == LISTENER_ADMIN &&
+        subject != NULL && strcmp(subject, "sale") == 0) {
+        problem_send(x, PROBLEM_UNAUTHENTICATED, "header:Authorization",
+                     "There is no such public sale. To read a draft or a catalogue, send an API "
+                     "key: Authorization: Bearer …");
+        return;
+    }
     char detail[192] = "The requested resource does not exist.";
     if (subject != NULL) {
         snprintf(detail, sizeof detail, "There is no such %s.%s",

@@ -380,7 +380,7 @@ static const struct record_field missing_order[] = {
     {MISSING("order_id", order, SHOW_ORDER)},
     {MISSING("reference", reference, SHOW_FILLED)},
     {MISSING("sale_id", sale, SHOW_PLAIN)},
-    {MISSING("user_id", user, SHOW_PLAIN)},
+    {MISSING("user_id", user, SHOW_FILLED)},
     {MISSING("status", status, SHOW_NAME), .name = name_order_status},
     {MISSING("created_at", created_ms, SHOW_TIME)},
     {MISSING("units", units, SHOW_PLAIN)},

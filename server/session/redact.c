@@ -1,6 +1,7 @@
 /* See redact.h. */
 #include "server/session/redact.h"
 
+#include "proto/node/hide_buyers.h"
 #include "server/session/rights.h"
 
 /* A list that ignored such a filter would look like the answer to it. */
@@ -45,8 +46,12 @@ bool redact_is_needed(uint32_t rights, const Holdfast__Response *response)
         return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_LIST_SALES);
     case HOLDFAST__RESPONSE__BODY_ORDER_MONEY:
         return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY);
+    case HOLDFAST__RESPONSE__BODY__NOT_SET:
+    case HOLDFAST__RESPONSE__BODY_ENTRIES:
+    case HOLDFAST__RESPONSE__BODY_AUDIT_LOG:
+        return false; /* Whoever may request these two lists may see their users. */
     default:
-        return false;
+        return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_GET_ORDER);
     }
 }
 
@@ -129,5 +134,7 @@ void redact_response(Holdfast__Response *response, struct arena *arena)
         response->sales = redact_sales(response->sales, arena);
     } else if (response->body_case == HOLDFAST__RESPONSE__BODY_ORDER_MONEY) {
         response->order_money = redact_money(response->order_money, arena);
+    } else {
+        *response = *hide_buyers(response, arena);
     }
 }

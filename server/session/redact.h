@@ -2,7 +2,7 @@
  *
  * `sku import --shipped-until` needs to know which units were paid when, a warehouse what it must ship, and `order prune` which
  * orders are in memory. They set Request.redacted. Both the request and the response are rebuilt from a list of allowed fields, so a field that
- * is added to the protocol later stays hidden. */
+ * is added to the protocol later stays hidden. Such credentials get other responses without buyers (proto/node/hide_buyers.h). */
 #ifndef SERVER_SESSION_REDACT_H
 #define SERVER_SESSION_REDACT_H
 
@@ -16,7 +16,7 @@
  * field. Together with List.sku or List.unshipped, those are not allowed. */
 bool redact_request(uint32_t rights, Holdfast__Request *request);
 
-/* Whether the response holds orders, sales or payments that these permissions do not allow to read in full. */
+/* Whether these permissions do not allow to read such a response in full. */
 bool redact_is_needed(uint32_t rights, const Holdfast__Response *response);
 /* Replaces the body of such a response by a redacted copy in the arena, which borrows from the original. */
 void redact_response(Holdfast__Response *response, struct arena *arena);

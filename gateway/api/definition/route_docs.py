@@ -411,8 +411,6 @@ SALES = {
         - `available`, `reserved`, `sold`, the `orders_…` counters, `eligibilities_granted` and `waiting`
         - the `units_left` of their entry in the waiting line
         - the `Holdfast-Stock` header and the `available` field of `SOLD_OUT` in responses to their orders
-
-        The [administration listener](http-api.md#listeners) shows drafts and figures even without an API key.
         """,
         problems="VERSION_REQUIRED, NOT_FOUND (the sale, if a version was expected; the SKU of the offer at position "
                  "`line`), STALE_VERSION, SALE_CLOSED (closed, or `closes_at` not in the future), LINE_CLOSED, CAPACITY "

@@ -82,7 +82,8 @@ MISSING_ORDER: Fields = {
     "id!": field("OrderId", "the same as `order_id`"),
     "order_id!": "OrderId",
     "reference": "Reference",
-    **WHOSE,
+    "sale_id!": "Id",
+    "user_id": "Id",
     "status!": field(one_of("pending_payment", "paid"), "the order's status"),
     "created_at!": TIME,
     "units!": field(INT, "units of the SKU in the order"),
@@ -395,7 +396,8 @@ SCHEMAS: dict[str, Schema] = {
         "orders": field(list_of("MissingOrder"), "the orders that cannot be fulfilled"),
         "more_orders": field(FLAG, "true if the list is incomplete; see GET /v1/skus/{sku}/missing"),
     }),
-    "MissingOrder": record(MISSING_ORDER, "An order that cannot be fulfilled."),
+    "MissingOrder": record(MISSING_ORDER, "An order that cannot be fulfilled. A `warehouse` or `manager` key gets it without "
+                           "`user_id` and `reference`."),
     "StockChange": record(STOCK_CHANGE),
     "StockMove": record({
         **{name.rstrip("!") if name in STOCK_CHANGE_FIGURES else name: kind for name, kind in STOCK_CHANGE.items()},

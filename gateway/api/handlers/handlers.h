@@ -8,7 +8,7 @@
 #include "proto/record/extras.h"
 #include "proto/record/order_text.h"
 
-/* Who has no API key sees what is announced, unless the administration listener is asked. */
+/* A caller without an API key sees only what is announced, on every listener. */
 bool sales_is_public(const struct exchange *x);
 /* To those callers, such a sale does not exist. */
 static inline bool sale_needs_key(const Holdfast__Sale *s)

@@ -11,8 +11,7 @@
 
 bool sales_is_public(const struct exchange *x)
 {
-    return x->http.listener->number == LISTENER_PUBLIC &&
-           (x->caller.role == ROLE_ANYONE || x->caller.role == ROLE_USER);
+    return x->caller.role == ROLE_ANYONE || x->caller.role == ROLE_USER;
 }
 
 static void got(struct exchange *x, const Holdfast__Response *r)

@@ -14,6 +14,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/sales/hot_sales.h"
 #include "gateway/api/upstream/upstream.h"
+#include "proto/node/hide_buyers.h"
 #include "proto/record/order_id.h"
 
 #define ELECTION_MS 250  /* a new leader is usually there by then */
@@ -258,6 +259,15 @@ static void finish(struct exchange *x, enum client_outcome outcome, const Holdfa
     }
 }
 
+/* The gateway's credential may read more than its caller. No handler gets the buyers that this caller must not see. */
+static void finish_without_buyers(struct exchange *x, const Holdfast__Response *r)
+{
+    struct arena arena;
+    arena_init(&arena);
+    finish(x, CLIENT_OK, hide_buyers(r, &arena));
+    arena_close(&arena);
+}
+
 /* The gateway shuts down, and the log index may never be reached. */
 static void stop_waiting(struct exchange *x)
 {
@@ -275,7 +285,11 @@ static void call_cb(struct client_call *call, enum client_outcome outcome,
     if (x->wait.list != NULL && x->wait.woken == stop_waiting) {
         wait_cancel(x);
     }
-    finish(x, outcome, told ? response : NULL);
+    if (told && (x->caller.role & (ROLE_WAREHOUSE | ROLE_MANAGER | ROLE_OPERATOR)) != 0) {
+        finish_without_buyers(x, response);
+    } else {
+        finish(x, outcome, told ? response : NULL);
+    }
     exchange_leave(x);
 }
 

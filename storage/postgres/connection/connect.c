@@ -79,6 +79,19 @@ bool connect_url_has_password(const char *url)
     return has;
 }
 
+bool connect_url_fits_command_line(const char *url, const char *option,
+                                   char error[static CONNECT_ERROR_SIZE])
+{
+    if (!connect_url_has_password(url)) {
+        return true;
+    }
+    snprintf(error, CONNECT_ERROR_SIZE,
+             "a password in %s is visible to every user of this machine: remove it from the URL, "
+             "and put it in a file that PGPASSFILE or the URL's passfile names",
+             option);
+    return false;
+}
+
 /* All options as libpq puts them together from URL, service file and environment. There is no call
  * for it that opens no connection, so one is begun with a version of TLS that does not exist: libpq
  * reads everything, refuses that, and has not yet looked at any host. */

@@ -44,6 +44,11 @@ bool connect_url_is_good(const char *url, char error[static CONNECT_ERROR_SIZE])
 /* Whether a password stands in the URL itself; files that it names are none. */
 bool connect_url_has_password(const char *url);
 
+/* Refuses a password in a URL that was given as this option, such as "--postgres-url", on the command line. False with a
+ * line in error. */
+[[nodiscard]] bool connect_url_fits_command_line(const char *url, const char *option,
+                                                 char error[static CONNECT_ERROR_SIZE]);
+
 /* Blocks; name resolution takes as long as the system's resolver does. NULL with a line in error.
  * PQfinish is the caller's. Any thread. */
 PGconn *connect_database(const struct connect_config *config,

@@ -6,6 +6,8 @@ import contextlib
 import itertools
 import json
 import pathlib
+import re
+import socket
 import urllib.parse
 from typing import Any
 
@@ -383,6 +385,72 @@ def test_history_with_shipments(w: Warehouse) -> None:
     for change in changes:
         w.shop.description.check_value({"$ref": "#/components/schemas/StockMove"}, change, "")
     assert sum(change.get("change", 0) - change.get("shipped_change", 0) for change in changes) == w.sku("history")["on_hand"]
+
+
+def walk_routes(w: Warehouse, who: str, values: dict[str, list[str]], bodies: dict[str, Json]) -> dict[str, bytes]:
+    """Sends each route of openapi.json to the administration listener, with each of the values for its parameters. Returns
+    the heads and bodies by request. Of a stream, that is the first event."""
+    stage, responses = w.cluster.stage, {}
+    for pattern, methods in stage.expect(200, "GET", "/openapi.json").json["paths"].items():
+        names = re.findall(r"{(\w+)}", pattern)
+        for method, chosen in itertools.product(methods, itertools.product(*(values.get(name, ["x"]) for name in names))):
+            path = pattern.format(**dict(zip(names, chosen)))
+            body = None if method in ("get", "delete") else json.dumps(bodies.get(pattern, {})).encode()
+            for query in values.get(pattern, [""]):
+                headers = {**stage.authorization(who), "Idempotency-Key": next(KEYS)}
+                with stage.connect("admin") as wire:
+                    wire.send(stage.request_bytes(method.upper(), path + query, body, headers))
+                    responses[f"{method.upper()} {path}{query}"] = read_raw(wire.socket)
+    return responses
+
+
+def read_raw(connection: socket.socket) -> bytes:
+    with connection.makefile("rb") as stream:
+        head = b"".join(iter(stream.readline, b"\r\n"))
+        if b"text/event-stream" in head:
+            return head + next(line for line in stream if line.startswith(b"data:"))
+        size = re.search(rb"(?i)content-length: (\d+)", head)
+        return head + stream.read(int(size[1]) if size else 0)
+
+
+def test_no_route_shows_buyers_to_the_warehouse(w: Warehouse) -> None:
+    w.create("walked", 4)
+    paid, refunded, unpaid = w.buy(walked=1), w.buy(walked=2), w.reserve(walked=1)["order_id"]
+    w.change(200, refunded, "ship", lines=lines(walked=1))
+    w.change(200, refunded, "refund", "support", restock=False, reason="secret-cart was lost")
+    w.write_off("walked", 1)
+    wait_persisted(w.cluster)
+    assert BUYER in json.dumps(w.call(200, "GET", "/v1/skus/walked/missing", who="support"))
+    values = {"sku": ["walked"], "sale": ["shop"], "order": [paid, refunded, unpaid], "user": ["ann"],
+              "/v1/orders": ["", "?sku=walked", "?unshipped=true"], "/v1/skus/{sku}/changes": ["", "?shipments=true"]}
+    bodies: dict[str, Json] = {
+        "/v1/skus/{sku}/write-off": {"units": 1}, "/v1/skus/{sku}/count": {"on_hand": 1}, "/v1/stock/lookups": {"skus": ["walked"]},
+        "/v1/skus/{sku}/adjustments": {"delta": -1}}
+    responses = walk_routes(w, "warehouse", values, bodies)
+    for request in ("GET /v1/skus/walked/missing", "POST /v1/skus/walked/write-off", "GET /v1/orders?sku=walked"):
+        assert unpaid.encode() in responses[request], responses[request]
+    assert b"NOT_ON_HAND" in responses[f"POST /v1/orders/{paid}/ship"]
+    leaks = [request for request, response in responses.items() if re.search(b"secret[- ](buyer|cart|note)", response)]
+    assert not leaks, leaks
+    for kind in ("warehouse", "manager"):
+        credential = ("--cluster-key-file", w.cluster.link_keys.credential(f"{kind}/tom"))
+        assert paid in w.cluster.ctl("sku", "missing", "walked", *credential).stdout
+        for command in (("sku", "missing", "walked"), ("sku", "changes", "walked")):
+            assert "secret" not in w.cluster.ctl(*command, "-o", "json", *credential).stdout, (kind, command)
+
+
+def test_no_route_shows_drafts_or_staff_without_a_key(w: Warehouse) -> None:
+    w.create("announced", 1)
+    sale = {"currency": "EUR", "opens_at": "2130-01-01T00:00:00Z", "closes_at": "2130-01-02T00:00:00Z",
+            "offers": [{"sku": "announced", "unit_price": 1}]}
+    w.call(201, "PUT", "/v1/sales/drafted", {**sale, "draft": True, "title": "secret-title"}, "manager", If_None_Match="*")
+    w.call(201, "PUT", "/v1/sales/announced", sale, "manager", If_None_Match="*")
+    assert w.call(200, "GET", "/v1/sales/announced", who="viewer")["changed_by"] == "manager"
+    for who, status in (("nobody", b" 401 "), ("user:ann", b" 404 ")):
+        responses = walk_routes(w, who, {"sale": ["drafted", "announced"], "user": ["ann"]}, {})
+        assert status in responses["GET /v1/sales/drafted"][:13] and b" 200 " in responses["GET /v1/sales/announced"][:13]
+        del responses["GET /openapi.json"], responses["GET /dashboard"]
+        assert not [request for request, response in responses.items() if re.search(b"secret-title|changed_by", response)]
 
 
 def main() -> None:

@@ -55,7 +55,8 @@ endif
 
 # PostgreSQL as it is out there. One of them: tests/integration/postgres/postgres_connections.py build test_poolers
 foreach name, tests : {
-  'hosts': ['test_standby_first', 'test_silent_first_host', 'test_encrypted', 'test_reload_of_the_servers'],
+  'hosts': ['test_standby_first', 'test_silent_first_host', 'test_encrypted', 'test_reload_of_the_servers',
+            'test_password_on_the_command_line'],
   'shards': ['test_many_shards'],
   'network': ['test_vanished_server', 'test_dead_name_server'],
   'poolers': ['test_poolers', 'test_idle_sessions'],

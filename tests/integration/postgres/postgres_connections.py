@@ -13,13 +13,15 @@ import socket
 import struct
 import subprocess
 import sys
+import tempfile
 import threading
 import time
+import uuid
 
 import harness
 from cluster import Cluster
 from clusters.persisting import persister
-from holdfastctl import OK, REFUSED, UNREACHABLE, Holdfastctl
+from holdfastctl import OK, REFUSED, UNREACHABLE, USAGE, Holdfastctl
 from own_mounts import unshare_mounts
 from postgres_server import give_to_server
 from postgres_servers import PgBouncer, Silent, Standby
@@ -226,6 +228,29 @@ def test_encrypted():
         assert "127.0.0.1" in ctl_at(url.replace("localhost", "127.0.0.1") + files[0], "migrate", "status", status=UNREACHABLE)
         with node(url + files[0]) as cluster:
             persist_first_order(cluster)
+
+
+def refusals_to_start(url):
+    """Starts each service with the URL, and returns what they say. All must exit with the status of a wrong configuration."""
+    with tempfile.TemporaryDirectory() as folder:
+        key = pathlib.Path(folder, "key")
+        key.touch(0o600)
+        key.write_text("ab" * 32)
+        node_options = ("--id=1", f"--data-dir={folder}/data", f"--cluster-id={uuid.uuid4()}", f"--cluster-key-file={key}",
+                        f"--member=1=127.0.0.1:{free_port()}/127.0.0.1:{free_port()}", "--listen-http=127.0.0.1:0")
+        backup = ("backup", "run", f"{folder}/backup", "--endpoints=127.0.0.1:1", f"--cluster-key-file={key}")
+        for program, *arguments in (("relay/holdfast-relay", "--listen=127.0.0.1:0", "--postgres-url"),
+                                    ("server/holdfastd", *node_options, "--postgres-url"),
+                                    ("tools/ctl/holdfastctl", *backup, "--postgres-url"),
+                                    ("tools/ctl/holdfastctl", *backup, "--no-postgres", "--checkout-postgres-url")):
+            done = subprocess.run([BUILD / program, *arguments, url], capture_output=True, text=True, timeout=PATIENCE_S)
+            assert done.returncode == USAGE and os.listdir(folder) == ["key"], done
+            yield done.stderr
+
+
+def test_password_on_the_command_line():
+    for said in refusals_to_start("postgresql://ann:s3cret@127.0.0.1:1/shop"):
+        assert "visible to every user" in said and "s3cret" not in said, said
 
 
 # ---- settings of the server ----

@@ -318,6 +318,10 @@ static enum ctl_exit read_options(struct ctl *ctl, struct run_options *options)
     if (options->checkout_url != NULL && !connect_url_is_good(options->checkout_url, error)) {
         return ctl_usage(ctl, "--checkout-postgres-url: %s", error);
     }
+    if (ctl_value(ctl, "checkout-postgres-url")->explicit &&
+        !connect_url_fits_command_line(options->checkout_url, "--checkout-postgres-url", error)) {
+        return ctl_usage(ctl, "%s", error);
+    }
     if (!options->no_postgres) {
         return servers_given(ctl, false, &options->servers);
     }

@@ -137,7 +137,7 @@ bool context_read(const char *path)
         ctl_hint("add that line, or remove the file and add the context again");
         return false;
     }
-    if (c->postgres_url != NULL && postgres_has_password(c->postgres_url)) {
+    if (c->postgres_url != NULL && connect_url_has_password(c->postgres_url)) {
         ctl_say("%s: postgres-url must not contain a password", path);
         ctl_hint("put the URL in a file with mode 0600, and set postgres-url-file = FILE instead");
         return false;

@@ -118,7 +118,7 @@ static enum ctl_exit check_values(struct ctl *ctl)
     if (url != NULL && ctl_given(ctl, "postgres-url-file")) {
         return ctl_usage(ctl, "--postgres-url and --postgres-url-file cannot be used together");
     }
-    if (url != NULL && postgres_has_password(url)) {
+    if (url != NULL && connect_url_has_password(url)) {
         ctl_say("a context must not contain a password: nothing was written");
         ctl_hint("put the URL in a file with mode 0600 and pass --postgres-url-file, or replace "
                  "the password in the URL with ?passfile=FILE");

@@ -5,25 +5,13 @@
 
 #include "base/check.h"
 
-bool postgres_has_password(const char *url)
-{
-    char *error = NULL;
-    PQconninfoOption *options = PQconninfoParse(url, &error);
-    bool found = false;
-    for (PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++) {
-        found = found || (strcmp(o->keyword, "password") == 0 && o->val != NULL);
-    }
-    PQconninfoFree(options);
-    PQfreemem(error);
-    return found;
-}
-
 enum ctl_exit postgres_url(struct ctl *ctl, bool required, const char **url)
 {
     const struct ctl_value *v = ctl_value(ctl, "postgres-url");
+    char error[CONNECT_ERROR_SIZE];
     *url = v->text;
-    if (v->explicit && postgres_has_password(v->text)) {
-        ctl_say("a password in --postgres-url can be read by every user on this machine");
+    if (v->explicit && !connect_url_fits_command_line(v->text, "--postgres-url", error)) {
+        ctl_say("%s", error);
         ctl_hint("PGPASSFILE, or HOLDFAST_POSTGRES_URL in the environment");
         return CTL_USAGE;
     }

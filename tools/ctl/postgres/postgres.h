@@ -13,8 +13,6 @@
  * CTL_USAGE with a message if it is required. */
 enum ctl_exit postgres_url(struct ctl *ctl, bool required, const char **url);
 
-bool postgres_has_password(const char *url);
-
 /* Connects, each host within the command's timeout. NULL after saying why. PQfinish is the caller's.
  * What is to be set is set in a transaction (postgres_begin): then poolers do no harm. */
 PGconn *postgres_connect(struct ctl *ctl, const char *url, enum connect_purpose purpose);

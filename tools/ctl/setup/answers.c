@@ -355,9 +355,11 @@ enum ctl_exit answers_choose_directories(struct setup *s)
 static bool set_from_flag(struct setup *s, const char *name)
 {
     const char *text = ctl_text(s->ctl, name);
-    if (strcmp(name, "postgres") == 0 && postgres_has_password(text)) {
-        ctl_say("a password in --postgres is visible to every user of this machine");
-        ctl_hint("remove the password from the URL, and put it in PGPASSWORD or ~/.pgpass");
+    char error[CONNECT_ERROR_SIZE];
+    if (strcmp(name, "postgres") == 0 &&
+        !connect_url_fits_command_line(text, "--postgres", error)) {
+        ctl_say("%s", error);
+        ctl_hint("the password in PGPASSWORD or ~/.pgpass");
         return false;
     }
     return answers_set(s, name, text);
