@@ -207,6 +207,11 @@ int main(int argc, char **argv)
         options_print_values(&options);
         return 0;
     }
+    signal(SIGHUP, SIG_IGN); /* until there is something to reload */
+    if (!connect_check_tls(&(struct postgres_server){.url = config.postgres_url}, 1, why)) {
+        log_print(LOG_LEVEL_ERROR, "holdfast-relay: not started: %s\n", why);
+        return 2;
+    }
 
     sigset_t signals;
     sigemptyset(&signals);

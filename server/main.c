@@ -15,6 +15,7 @@
 #include "engine/engine.h"
 #include "server/node.h"
 #include "server/options.h"
+#include "storage/postgres/connection/connect.h"
 
 #define HEAP_WARM_SIZE (64 << 20)
 
@@ -99,6 +100,11 @@ int main(int argc, char **argv)
     log_init("holdfastd", options->log_level);
     signal(SIGPIPE, SIG_IGN);
     signal(SIGHUP, SIG_IGN); /* until there is something to reload */
+    char error[CONNECT_ERROR_SIZE];
+    if (!connect_check_tls(options->postgres.items, options->postgres.count, error)) {
+        log_error("not started: %s", error);
+        log_exit(2);
+    }
     file_raise_limit();
     warm_heap();
     CHECK(sodium_init() >= 0);

@@ -3,6 +3,7 @@ connect_lib = static_library('connect',
   'postgres/connection/connect.c',
   'postgres/connection/connect_job.c',
   'postgres/connection/connect_session.c',
+  'postgres/connection/connect_tls.c',
   'postgres/connection/servers.c',
   include_directories: root_inc, dependencies: [base, libpq, threads])
 connect_dep = declare_dependency(link_with: connect_lib, include_directories: root_inc,

@@ -21,6 +21,7 @@ import typing
 
 import hosts
 from built_package import ROOT, Failure
+from certificates import Authority
 
 MANUAL_SETUP = ROOT / "docs/operations/manual-setup.md"
 DEPLOY, CLUSTER = ROOT / "docs/operations/deploy.md", ROOT / "docs/operations/cluster.md"
@@ -85,12 +86,25 @@ class Reader:
         if self.database:
             self.start_postgres()
 
+    def issue_postgres_certificate(self) -> None:
+        """From an authority that the nodes' hosts trust, as the pages require. It also survives update-ca-certificates."""
+        authority, files = Authority(self.folder / "database-authority"), self.database.root / "root"
+        authority.issue(str(files / "db.crt"), str(files / "db.key"),
+                        names=["DNS:db", f"IP:{self.database.address}"])
+        for host in self.nodes:
+            host.write("/usr/local/share/ca-certificates/database.crt", pathlib.Path(authority.file).read_text(encoding="ascii"))
+        self.do(self.nodes, "cat /usr/local/share/ca-certificates/database.crt >> /etc/ssl/certs/ca-certificates.crt")
+
     def start_postgres(self) -> None:
         binaries = sorted(glob.glob("/usr/lib/postgresql/*/bin"))[-1]
-        self.do([self.database], "install -d -o postgres /run/postgresql /srv/pg")
+        self.issue_postgres_certificate()
+        self.do([self.database], """
+            install -d -o postgres /run/postgresql /srv/pg
+            install -m 600 -o postgres /root/db.crt /root/db.key /srv/pg""")
         self.do([self.database], f"""
             {binaries}/initdb -D /srv/pg/data --auth-local=peer --auth-host=scram-sha-256 -E SQL_ASCII --locale=C --no-sync
-            echo 'host all all 10.0.0.0/24 scram-sha-256' >> /srv/pg/data/pg_hba.conf
+            echo 'hostssl all all 10.0.0.0/24 scram-sha-256' >> /srv/pg/data/pg_hba.conf
+            printf '%s\\n' ssl=on "ssl_cert_file='/srv/pg/db.crt'" "ssl_key_file='/srv/pg/db.key'" >> /srv/pg/data/postgresql.conf
             {binaries}/pg_ctl -D /srv/pg/data -w -l /srv/pg/log -o '-c listen_addresses=* -c fsync=off' start >/dev/null
             """, "postgres")
 

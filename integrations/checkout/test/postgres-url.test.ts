@@ -90,7 +90,20 @@ const VERIFIED = /^tls ok: .* is encrypted and verified\.$/, UNVERIFIED = /^tls 
 const ONLY_AUTHORITY = /^tls ok: .* unverified host name\.$/, UNTRUSTED = /^wrong: .*certificate.* Set sslrootcert/
 const PLAIN_WARNING = /^plain warning: .* is not encrypted\. Set sslmode=verify-full/
 
-test("without sslmode, TLS is preferred, and plain text causes a warning", () => assertOutcomes([
+test("without sslmode, a server on another host is verified", () => {
+    // A connection to 0.0.0.0 reaches this machine, although that is no loopback address.
+    const elsewhere = (url: string) => url.replace("127.0.0.1", "0.0.0.0")
+    const remedies = (cause: string) => new RegExp(`^wrong: .*${cause}.* set sslrootcert .* or set sslmode=disable`)
+    return assertOutcomes([
+        [elsewhere(withoutTls("")), remedies("does not support SSL")],
+        [elsewhere(at("", "either")), remedies("certificate")],
+        [elsewhere(at("", "either")), remedies("altnames"), TRUSTING],
+        [elsewhere(withoutTls("sslmode=disable")), /^plain ok/],
+        [elsewhere(withoutTls("")), /^plain ok/, { PGSSLMODE: "disable" }],
+    ])
+})
+
+test("on loopback without sslmode, TLS is preferred, and plain text causes a warning", () => assertOutcomes([
     [at(""), UNVERIFIED],
     [at("", "either"), UNVERIFIED],
     [at("", "unencrypted"), PLAIN_WARNING],

@@ -41,7 +41,7 @@ static void add_trouble(struct attempt *a, const char *format, ...)
     va_end(args);
 }
 
-static const char *value_of(const PQconninfoOption *options, const char *keyword)
+const char *connect_option(const PQconninfoOption *options, const char *keyword)
 {
     for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++) {
         if (strcmp(o->keyword, keyword) == 0 && o->val != NULL) {
@@ -149,8 +149,9 @@ struct wish {
 static struct wish make_wish(const struct attempt *a, const PQconninfoOption *options, int hosts)
 {
     PQconninfoOption *given = PQconninfoParse(a->config->url, NULL);
-    const char *attrs = value_of(options, "target_session_attrs");
-    bool wanted = strcmp(attrs, "any") != 0 || value_of(given, "target_session_attrs")[0] != '\0' ||
+    const char *attrs = connect_option(options, "target_session_attrs");
+    bool wanted = strcmp(attrs, "any") != 0 ||
+                  connect_option(given, "target_session_attrs")[0] != '\0' ||
                   getenv("PGTARGETSESSIONATTRS") != NULL;
     PQconninfoFree(given);
     if (strcmp(attrs, "prefer-standby") == 0) {
@@ -217,9 +218,26 @@ struct host {
     bool *unfit; /* set when a server was there that is not what was wished for */
 };
 
-/* address: NULL for a socket's directory. */
-static PGconn *try_address(struct attempt *a, const struct host *h, const char *address)
+static const char tls_cure[] =
+    " (a server on another host is verified by default: give it a certificate for this name and "
+    "name its authority with sslrootcert=FILE in the URL, or add sslmode=disable if the network is "
+    "private)";
+
+static bool is_over(const struct attempt *a)
 {
+    return job_is_cancelled(a->job) ||
+           (a->config->purpose == CONNECT_CHECK_TLS && a->is_unverified);
+}
+
+/* address: NULL for a socket's directory. is_remote: it is neither that nor loopback. */
+static PGconn *try_address(struct attempt *a, const struct host *h, const char *address,
+                           bool is_remote)
+{
+    bool verifies = is_remote && !a->has_own_sslmode;
+    bool only_checks = a->config->purpose == CONNECT_CHECK_TLS;
+    if (only_checks && !verifies) {
+        return NULL;
+    }
     /* Later keywords win, dbname is expanded where it stands, empty values do not count. */
     const char *const keys[] = {"keepalives_idle",
                                 "keepalives_interval",
@@ -231,6 +249,8 @@ static PGconn *try_address(struct attempt *a, const struct host *h, const char *
                                 "target_session_attrs",
                                 "application_name",
                                 "client_encoding",
+                                "sslmode",
+                                "sslrootcert",
                                 address != NULL ? "hostaddr" : NULL,
                                 NULL};
     const char *const values[] = {"5",
@@ -243,11 +263,19 @@ static PGconn *try_address(struct attempt *a, const struct host *h, const char *
                                   "any",
                                   a->config->application_name,
                                   "UTF8",
+                                  verifies ? "verify-full" : NULL,
+                                  verifies ? a->authorities : NULL,
                                   address,
                                   NULL};
     char trouble[TROUBLE_SIZE] = "";
     struct server_state state;
     PGconn *conn = attempt_connect(a, keys, values, h->timeout_ms, trouble, sizeof trouble);
+    bool is_unverified = conn == NULL && verifies && tls_is_cause_of(trouble);
+    a->is_unverified = a->is_unverified || is_unverified;
+    if (only_checks && !is_unverified) {
+        PQfinish(conn);
+        return NULL;
+    }
     if (conn != NULL &&
         attempt_look(a, conn, keys, values, h->timeout_ms, &state, trouble, sizeof trouble)) {
         const char *mismatch = find_mismatch(h->attrs, &state);
@@ -261,7 +289,7 @@ static PGconn *try_address(struct attempt *a, const struct host *h, const char *
     bool is_named = address != NULL && strcmp(address, h->name) != 0;
     add_trouble(a, "%s%s%s%s port %s: %s%s", h->name[0] != '\0' ? h->name : "the local socket",
                 is_named ? " (" : "", is_named ? address : "", is_named ? ")" : "", h->port,
-                trouble, find_cure(trouble));
+                trouble, is_unverified ? tls_cure : find_cure(trouble));
     return NULL;
 }
 
@@ -270,7 +298,7 @@ static PGconn *try_host(struct attempt *a, const struct host *h, const char *add
     struct addrinfo *addresses;
     PGconn *conn = NULL;
     if (address[0] == '\0' && (h->name[0] == '\0' || h->name[0] == '/' || h->name[0] == '@')) {
-        return try_address(a, h, NULL);
+        return try_address(a, h, NULL, false);
     }
     int rv = job_resolve(a->job, address[0] != '\0' ? address : h->name, &addresses);
     if (rv != 0) {
@@ -278,12 +306,12 @@ static PGconn *try_host(struct attempt *a, const struct host *h, const char *add
                     h->name, gai_strerror(rv));
         return NULL;
     }
-    for (const struct addrinfo *i = addresses;
-         i != NULL && conn == NULL && !job_is_cancelled(a->job); i = i->ai_next) {
+    for (const struct addrinfo *i = addresses; i != NULL && conn == NULL && !is_over(a);
+         i = i->ai_next) {
         char text[ADDRESS_SIZE];
         if (getnameinfo(i->ai_addr, i->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) ==
             0) {
-            conn = try_address(a, h, text);
+            conn = try_address(a, h, text, !tls_is_loopback(i->ai_addr));
         }
     }
     freeaddrinfo(addresses);
@@ -293,17 +321,18 @@ static PGconn *try_host(struct attempt *a, const struct host *h, const char *add
 static PGconn *try_hosts(struct attempt *a, const PQconninfoOption *options, const char *attrs,
                          bool *unfit)
 {
-    const char *names = value_of(options, "host"), *addresses = value_of(options, "hostaddr");
+    const char *names = connect_option(options, "host"),
+               *addresses = connect_option(options, "hostaddr");
     int hosts = count_items(addresses[0] != '\0' ? addresses : names);
-    uint64_t timeout_s = strtoull(value_of(options, "connect_timeout"), NULL, 10);
+    uint64_t timeout_s = strtoull(connect_option(options, "connect_timeout"), NULL, 10);
     uint64_t timeout_ms = a->config->timeout_ms != 0 ? a->config->timeout_ms : CONNECT_TIMEOUT_MS;
     timeout_ms = timeout_s > 0 ? timeout_s * 1000 : timeout_ms;
     PGconn *conn = NULL;
-    for (int i = 0; i < hosts && conn == NULL && !job_is_cancelled(a->job); i++) {
+    for (int i = 0; i < hosts && conn == NULL && !is_over(a); i++) {
         char name[256], address[ADDRESS_SIZE], port[PORT_SIZE];
         copy_item(names, i, name, sizeof name);
         copy_item(addresses, i, address, sizeof address);
-        copy_item(value_of(options, "port"), i, port, sizeof port);
+        copy_item(connect_option(options, "port"), i, port, sizeof port);
         struct host h = {.name = name[0] != '\0' ? name : address,
                          .port = port[0] != '\0' ? port : "5432",
                          .attrs = attrs,
@@ -316,23 +345,31 @@ static PGconn *try_hosts(struct attempt *a, const PQconninfoOption *options, con
 
 PGconn *connect_run(struct attempt *a)
 {
+    bool only_checks = a->config->purpose == CONNECT_CHECK_TLS;
     a->error[0] = '\0';
     PQconninfoOption *options = read_options(a);
+    a->has_own_sslmode = options != NULL && tls_is_mode_chosen(a->config->url, options);
+    if (only_checks && (options == NULL || a->has_own_sslmode)) {
+        a->error[0] = '\0';
+        PQconninfoFree(options);
+        return NULL;
+    }
     if (options == NULL) {
         return NULL;
     }
-    const char *hosts =
-        value_of(options, value_of(options, "hostaddr")[0] != '\0' ? "hostaddr" : "host");
+    a->authorities = tls_default_authorities(options);
+    const char *hosts = connect_option(
+        options, connect_option(options, "hostaddr")[0] != '\0' ? "hostaddr" : "host");
     struct wish wish = make_wish(a, options, count_items(hosts));
     bool unfit = false;
-    const char *database = value_of(options, "dbname");
+    const char *database = connect_option(options, "dbname");
     snprintf(a->error, CONNECT_ERROR_SIZE, "cannot connect to database %s",
-             database[0] != '\0' ? database : value_of(options, "user")); /* as libpq does */
+             database[0] != '\0' ? database : connect_option(options, "user")); /* as libpq does */
     PGconn *conn = try_hosts(a, options, wish.first, &unfit);
     if (conn == NULL && unfit && wish.then != NULL) {
         conn = try_hosts(a, options, wish.then, &unfit);
     }
-    if (conn != NULL) {
+    if (conn != NULL || (only_checks && !a->is_unverified)) {
         a->error[0] = '\0';
     }
     PQconninfoFree(options);

@@ -9,7 +9,8 @@
  * standby, and whether the session is one's own → the first that fits is taken.
  *
  * What the URL says wins over what is set here (keepalives, connect_timeout, target_session_attrs),
- * but for client_encoding, which is always UTF8.
+ * but for client_encoding, which is always UTF8. For an address that is not loopback, the default sslmode is verify-full,
+ * and the default authorities are those that the host trusts.
  *
  * Failure modes: no connection, and a line for people that names each host with its trouble and
  * what to do about it. */
@@ -21,6 +22,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "storage/postgres/connection/servers.h"
+
 #define CONNECT_TIMEOUT_MS 5000
 #define CONNECT_ERROR_SIZE 512
 
@@ -29,6 +32,7 @@ enum connect_purpose {
     CONNECT_WRITE,   /* a server that can be written, in transactions that set what they need */
     CONNECT_SESSION, /* the same, with settings and advisory locks that last: no pooler that gives
                         the session to others between transactions */
+    CONNECT_CHECK_TLS, /* only for connect_check_tls: no connection, and an error only if the check fails */
 };
 
 struct connect_config {
@@ -54,7 +58,13 @@ bool connect_url_has_password(const char *url);
 PGconn *connect_database(const struct connect_config *config,
                          char error[static CONNECT_ERROR_SIZE]);
 
-/* The same on a thread of its own, for those who may not block. */
+/* For the start of a service, which must not run with a database that it can never use. False, with a line in error, if
+ * a server on another host cannot be verified and its URL has no sslmode. A server that is down passes. It blocks for at most
+ * five seconds. count: at most SERVERS_MAX. */
+[[nodiscard]] bool connect_check_tls(const struct postgres_server *servers, size_t count,
+                                     char error[static CONNECT_ERROR_SIZE]);
+
+/* connect_database on a thread of its own, for those who may not block. */
 struct connect_job;
 /* Copies the config. NULL when there is no thread or no descriptor for it. */
 struct connect_job *connect_start(const struct connect_config *config);

@@ -615,7 +615,8 @@ class Growing(Case):
         self.assertEqual(re.findall("your changes to .*/(.*)", done.stderr), ["gateway.ini: user-token-issuer"])
         self.assertEqual(sorted(p.name for p in self.folder.glob("*.bundle")), ["host-2.bundle", "host-3.bundle"])
         for name, content in json.loads((self.folder / "host-3.bundle").read_text())["files"].items():
-            self.assertEqual(content, "" if name in ("pgpass", "shop-system.key") else (self.dir / name).read_text(), name)
+            is_absent = name in ("pgpass", "shop-system.key", "local-postgres.crt")
+            self.assertEqual(content, "" if is_absent else (self.dir / name).read_text(), name)
         self.edit("node.ini", "10.0.0.1:7101", "10.0.0.1:7101, 2=10.0.0.2:7001/10.0.0.2:7101")
         self.refuses("a cluster that has no others", "--dir", "d", "--hosts", "10.0.0.3", "--yes")
 

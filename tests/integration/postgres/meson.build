@@ -58,7 +58,7 @@ foreach name, tests : {
   'hosts': ['test_standby_first', 'test_silent_first_host', 'test_encrypted', 'test_reload_of_the_servers',
             'test_password_on_the_command_line'],
   'shards': ['test_many_shards'],
-  'network': ['test_vanished_server', 'test_dead_name_server'],
+  'network': ['test_vanished_server', 'test_dead_name_server', 'test_another_host_is_verified'],
   'poolers': ['test_poolers', 'test_idle_sessions'],
   'texts': ['test_other_encodings', 'test_logical_replication'],
 }

@@ -16,9 +16,11 @@ import sys
 import tempfile
 import threading
 import time
+import unittest.mock
 import uuid
 
 import harness
+from certificates import Authority
 from cluster import Cluster
 from clusters.persisting import persister
 from holdfastctl import OK, REFUSED, UNREACHABLE, USAGE, Holdfastctl
@@ -203,12 +205,12 @@ def test_dead_name_server():
 # ---- encryption ----
 
 class Encrypted(PrivatePostgres):
-    """Takes encrypted connections on loopback, with a certificate of localhost."""
+    """Takes encrypted connections at this address, with the certificate and key in these files."""
 
-    def __init__(self, files):
+    def __init__(self, files, address="127.0.0.1"):
         self.port = free_port()
         self.files = files
-        super().__init__("listen_addresses=127.0.0.1", f"port={self.port}", "ssl=on")
+        super().__init__(f"listen_addresses={address}", f"port={self.port}", "ssl=on")
 
     def prepare(self):
         for file, setting in zip(self.files, ("ssl_cert_file", "ssl_key_file")):
@@ -246,6 +248,59 @@ def refusals_to_start(url):
             done = subprocess.run([BUILD / program, *arguments, url], capture_output=True, text=True, timeout=PATIENCE_S)
             assert done.returncode == USAGE and os.listdir(folder) == ["key"], done
             yield done.stderr
+
+
+def admit_everybody(server, url):
+    with open(f"{server.dir}/data/pg_hba.conf", "a", encoding="ascii") as rules:
+        rules.write("host all all all trust\n")
+    server.sql("SELECT pg_reload_conf()", url)
+
+
+def test_another_host_is_verified():
+    """The other host is an address of the test's own network that is not loopback."""
+    if not in_own_network("test_another_host_is_verified"):
+        return
+    other = "10.77.0.9"
+    subprocess.run(["ip", "address", "add", f"{other}/32", "dev", "lo"], check=True)
+    with tempfile.TemporaryDirectory() as folder:
+        authority, files = Authority(f"{folder}/authority"), (f"{folder}/chain", f"{folder}/key")
+        authority.issue(*files, names=[f"IP:{other}"])
+        with PrivatePostgres(f"listen_addresses={other}") as plain, Encrypted(files, other) as encrypted:
+            admit_everybody(plain, plain.url)
+            admit_everybody(encrypted, f"{encrypted.url} port={encrypted.port}")
+            without_tls, down = f"postgresql://postgres@{other}/postgres", f"postgresql://postgres@{other}:1/postgres"
+            with_tls = f"postgresql://postgres@{other}:{encrypted.port}/postgres"
+            trusted = f"?sslrootcert={authority.file}"
+            standby_without_tls = f"postgresql://postgres@{other}:{encrypted.port},{other}:5432/postgres{trusted}"
+            for url in (without_tls, with_tls, standby_without_tls):
+                for said in refusals_to_start(url):
+                    assert "sslrootcert=FILE" in said and "sslmode=disable" in said, said
+            assert "sslmode=disable" in ctl_at(without_tls, "migrate", "up", status=UNREACHABLE)
+            for mode in ("disable", "prefer"):
+                ctl_at(f"{without_tls}?sslmode={mode}", "migrate", "up")
+            with unittest.mock.patch.dict(os.environ, PGSSLMODE="prefer"):
+                ctl_at(without_tls, "migrate", "up")
+            with unittest.mock.patch.dict(os.environ, SSL_CERT_FILE=authority.file):  # as an authority of the host
+                ctl_at(with_tls, "migrate", "up")
+            with node(down) as cluster:
+                open_shop(cluster)
+            with node(with_tls + trusted) as cluster:
+                persist_first_order(cluster)
+                check_dump_is_verified(cluster, pathlib.Path(folder), with_tls + trusted)
+
+
+def check_dump_is_verified(cluster, folder, url):
+    spy = folder / "pg_dump"
+    spy.write_text(f'#!/bin/sh\necho "$@" > {folder}/new && mv {folder}/new {folder}/arguments\nexit 1\n')
+    spy.chmod(0o755)
+    backup = Process("backup", ["env", f"PATH={folder}:{os.environ['PATH']}", str(BUILD / "tools/ctl/holdfastctl"), "backup", "run",
+                                str(folder / "backup"), "--postgres-url", url, "--endpoints", cluster.node(1).address,
+                                "--cluster-key-file", cluster.link_keys.admin()])
+    try:
+        wait("pg_dump runs", (folder / "arguments").exists)
+    finally:
+        backup.stop()
+    assert "sslmode='verify-full'" in (folder / "arguments").read_text()
 
 
 def test_password_on_the_command_line():

@@ -39,6 +39,7 @@ def test(folder, package):
         reader.follow_sections((CLUSTER, "Grow from one host to three"), after_each=lambda: buyers.wait_for(5))
         roles = [member["role"] for member in ctl(reader, "member list")]
         expect(roles == ["voter"] * 3, roles)
+        reader.do(reader.nodes[1:], "grep 'sslmode=verify-full&sslrootcert=' /etc/holdfast/node.ini")
         buyers.gateways = reader.nodes
         buyers.wait_for(20)
         check_first_host_is_dispensable(reader, shop, buyers)

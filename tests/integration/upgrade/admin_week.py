@@ -44,7 +44,7 @@ data-dir = /var/lib/holdfast
 cluster-id = {cluster_id}
 cluster-key-file = /etc/holdfast/cluster.key
 member = {members}
-postgres-url = postgresql://holdfast@10.0.0.9/shop?passfile=/etc/holdfast/pgpass
+postgres-url = postgresql://holdfast@10.0.0.9/shop?sslmode=disable&passfile=/etc/holdfast/pgpass
 """
 GATEWAY_INI = """[holdfast-gateway]
 listen = 0.0.0.0:8080
@@ -59,10 +59,10 @@ drain-delay = 1s
 CTL_INI = """[holdfastctl]
 endpoints = 10.0.0.1:7101, 10.0.0.2:7101, 10.0.0.3:7101
 cluster-key-file = /etc/holdfast/cluster.key
-postgres-url = postgresql://holdfast@10.0.0.9/shop?passfile=/etc/holdfast/pgpass
+postgres-url = postgresql://holdfast@10.0.0.9/shop?sslmode=disable&passfile=/etc/holdfast/pgpass
 """
 RELAY_INI = """[holdfast-relay]
-postgres-url = postgresql://holdfast@10.0.0.9/shop?passfile=/etc/holdfast/relay.pgpass
+postgres-url = postgresql://holdfast@10.0.0.9/shop?sslmode=disable&passfile=/etc/holdfast/relay.pgpass
 """
 
 
@@ -349,7 +349,7 @@ def change_database_password(week):
     week.run(week.one, f"sed -i 's/[^:]*$/{password}/' relay.pgpass")
     page = (SOURCE / "docs/operations/postgresql.md").read_text(encoding="utf-8")
     assert "t" in week.postgres.sql(re.findall(r"SELECT pg_terminate_backend.*;", page)[0]).split(), "nobody was connected"
-    old_url = f"postgresql://holdfast@{OUTSIDE}/shop?passfile=/etc/holdfast/old.pgpass"
+    old_url = f"postgresql://holdfast@{OUTSIDE}/shop?sslmode=disable&passfile=/etc/holdfast/old.pgpass"
     old = week.one.run(f"holdfastctl migrate status --postgres-url '{old_url}'")
     assert old.returncode != 0 and "password authentication failed" in old.stdout, old.stdout
 

@@ -11,7 +11,7 @@ UNITS = ("holdfastd", "holdfast-gateway", "holdfast-admin", "holdfast-relay", "h
 READERS = {"root.key": "holdfast", "pgpass": "holdfast", "relay.pgpass": "holdfast-relay", "backup.pgpass": "holdfast-backup",
            "backup.credential": "holdfast-backup", "gateway.credential": "holdfast-gateway",
            "admin-gateway.credential": "holdfast-admin", "admin.credential": "", "admin.key": "", "shop.key": "",
-           "shop-system.key": "",
+           "shop-system.key": "", "local-postgres.pem": "",
            **dict.fromkeys(("user.secret", "payment.secret", "api-keys", "tls.pem"), "holdfast-admin holdfast-gateway")}
 USERS = ("holdfast", "holdfast-admin", "holdfast-backup", "holdfast-gateway", "holdfast-relay", "nobody")
 STATE = f"sha256sum /etc/holdfast/* | grep -v setup.json; systemctl show -p MainPID -p UnitFileState {' '.join(UNITS)}"
@@ -31,7 +31,7 @@ def check_secrets(reader):
         readable = {user: host.run("find /etc/holdfast -type f -readable -printf '%f '", user=user).stdout.split()
                     for user in USERS}
         files = {path.name for path in (host.root / "etc/holdfast").iterdir()}
-        expect(host is not reader.nodes[0] or files | {"shop-system.key"} >= set(READERS),
+        expect(host is not reader.nodes[0] or files | {"shop-system.key", "local-postgres.pem"} >= set(READERS),
                f"host 1 lacks {set(READERS) - files}")
         for file in files:
             is_public = file.endswith((".ini", ".conf", ".json", ".crt"))

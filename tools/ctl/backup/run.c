@@ -330,6 +330,19 @@ static enum ctl_exit read_options(struct ctl *ctl, struct run_options *options)
                : CTL_OK;
 }
 
+static enum ctl_exit check_tls(const struct run_options *options)
+{
+    char error[CONNECT_ERROR_SIZE];
+    const struct postgres_servers *servers = &options->servers.known;
+    const struct postgres_server checkout = {.url = options->checkout_url};
+    if (!connect_check_tls(servers->items, servers->count, error) ||
+        (checkout.url != nullptr && !connect_check_tls(&checkout, 1, error))) {
+        ctl_say("not started: %s", error);
+        return CTL_USAGE;
+    }
+    return CTL_OK;
+}
+
 enum ctl_exit backup_run(struct ctl *ctl)
 {
     struct service s = {.ctl = ctl, .checkout.options = &s.options};
@@ -338,6 +351,7 @@ enum ctl_exit backup_run(struct ctl *ctl)
     signal(SIGXFSZ, SIG_IGN); /* a limit on the file size is a failed write, like a full disk */
     log_set_level(LOG_LEVEL_INFO);
     enum ctl_exit rv = read_options(ctl, &s.options);
+    rv = rv == CTL_OK ? check_tls(&s.options) : rv;
     rv = rv == CTL_OK ? ctl_open(ctl) : rv;
     if (rv == CTL_OK && !ctl_may(ctl, CREDENTIAL_OPERATOR)) {
         ctl_say("your credential does not allow backups");

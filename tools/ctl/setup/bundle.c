@@ -173,6 +173,27 @@ static bool check_own_address(const struct setup *s)
     return good;
 }
 
+/* Makes s->url lead to this host's PostgreSQL from other hosts. TLS settings of the administrator's are kept. */
+static bool share_local_postgres(struct setup *s, const char *url)
+{
+    if (s->database == DATABASE_LOCAL && local_tls_is_needed(s)) {
+        ctl_say("this host's PostgreSQL has no certificate yet that the new hosts could verify");
+        ctl_hint("run 'holdfastctl setup --yes', which creates one, and repeat this command");
+        return false;
+    }
+    struct text shared = TEXT_INIT;
+    text_appendf(&shared, "%s", url);
+    if (files_exist(s, SETUP_POSTGRES_CERTIFICATE) && strstr(url, "sslmode=") == nullptr &&
+        strstr(url, "sslrootcert=") == nullptr) {
+        text_appendf(&shared,
+                     "%csslmode=verify-full&sslrootcert=", strchr(url, '?') != nullptr ? '&' : '?');
+        database_append_encoded(&shared, files_path(s, SETUP_POSTGRES_CERTIFICATE).text);
+    }
+    bool good = database_parse_url(s, text_cstring(&shared), host_name(s, s->node_id));
+    text_close(&shared);
+    return good;
+}
+
 /* The new hosts use what this host uses now, but they reach a local PostgreSQL by this host's name, and have no certbot. */
 static bool prepare_growing(struct setup *s)
 {
@@ -213,7 +234,7 @@ static bool prepare_growing(struct setup *s)
         return false;
     }
     bool is_local = strstr(url, "@localhost") != NULL;
-    if (!database_parse_url(s, url, is_local ? host_name(s, s->node_id) : NULL)) {
+    if (!(is_local ? share_local_postgres(s, url) : database_parse_url(s, url, NULL))) {
         return false;
     }
     memcpy(url, s->url, sizeof url);

@@ -59,7 +59,8 @@ static void add_names(const struct setup *s, X509 *certificate)
     text_close(&names);
 }
 
-static void generate(const struct setup *s, struct text *pem)
+void certificate_generate(const struct setup *s, const char *common_name, long days,
+                          struct text *pem)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     X509 *certificate = X509_new();
@@ -72,9 +73,9 @@ static void generate(const struct setup *s, struct text *pem)
     CHECK(X509_set_version(certificate, X509_VERSION_3) == 1 &&
           ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate), serial >> 1 | 1) == 1 &&
           X509_gmtime_adj(X509_getm_notBefore(certificate), -DAY_S) != NULL &&
-          X509_gmtime_adj(X509_getm_notAfter(certificate), SELF_SIGNED_DAYS * DAY_S) != NULL &&
-          X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *)s->domain, -1,
-                                     -1, 0) == 1 &&
+          X509_gmtime_adj(X509_getm_notAfter(certificate), days * DAY_S) != NULL &&
+          X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *)common_name,
+                                     -1, -1, 0) == 1 &&
           X509_set_issuer_name(certificate, name) == 1 && X509_set_pubkey(certificate, key) == 1);
     add_names(s, certificate);
     /* A client that trusts it must not trust the gateway for other names. */
@@ -90,6 +91,12 @@ static void generate(const struct setup *s, struct text *pem)
     BIO_free(out);
     X509_free(certificate);
     EVP_PKEY_free(key);
+}
+
+const char *certificate_public_part(const char *pem)
+{
+    const char *public = strstr(pem, "-----BEGIN CERTIFICATE-----");
+    return public != nullptr ? public : "";
 }
 
 /* ---- certificates from elsewhere ---- */
@@ -157,7 +164,7 @@ static bool append_files(const char *chain, const char *key, struct text *pem)
 bool certificate_provide(const struct setup *s, struct text *pem)
 {
     if (s->certificate != CERTIFICATE_FILE) {
-        generate(s, pem);
+        certificate_generate(s, s->domain, SELF_SIGNED_DAYS, pem);
         return true;
     }
     return check_files(s, s->chain_file, s->key_file,

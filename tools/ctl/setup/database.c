@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/check.h"
 #include "base/config/host_paths.h"
@@ -156,9 +157,30 @@ void database_read_passfile(struct setup *s, const char *content)
 
 /* ---- the checks ---- */
 
+/* A new host connects before it writes any file, so it reads the bundle's certificate from memory. Returns the descriptor,
+ * which stays open for all checks, or -1 if the URL needs none. */
+static int open_bundled_certificate(const struct setup *s)
+{
+    static int fd = -1;
+    const char *content = json_string_value(json_object_get(s->files, SETUP_POSTGRES_CERTIFICATE));
+    if (content == nullptr || files_exist(s, SETUP_POSTGRES_CERTIFICATE) ||
+        strstr(s->url, "/" SETUP_POSTGRES_CERTIFICATE) == nullptr) {
+        return -1;
+    }
+    if (fd < 0) {
+        fd = memfd_create("certificate", MFD_CLOEXEC);
+        CHECK(fd >= 0 && dprintf(fd, "%s", content) >= 0);
+    }
+    return fd;
+}
+
 static void append_url(const struct setup *s, struct text *url)
 {
     text_appendf(url, "%s", s->url);
+    int certificate = open_bundled_certificate(s);
+    if (certificate >= 0) {
+        text_appendf(url, "&sslrootcert=/proc/self/fd/%d", certificate);
+    }
     if (s->password[0] != '\0') {
         text_appendf(url, "%cpassword=", strchr(s->url, '?') != NULL ? '&' : '?');
         database_append_encoded(url, s->password);

@@ -159,11 +159,17 @@ static bool copy_self_signed(struct setup *s, const struct setup_file *f, struct
 {
     (void)f;
     const char *pem = files_content(s, SETUP_CERTIFICATE);
-    const char *public = pem != NULL ? strstr(pem, "-----BEGIN CERTIFICATE-----") : NULL;
-    if (public != NULL && s->certificate != CERTIFICATE_FILE) {
-        text_appendf(t, "%s", public);
+    if (pem != NULL && s->certificate != CERTIFICATE_FILE) {
+        text_appendf(t, "%s", certificate_public_part(pem));
     }
     return pem != NULL;
+}
+
+/* For a file that a step of its own writes when it is needed. */
+static bool generate_nothing(struct setup *s, const struct setup_file *f, struct text *t)
+{
+    (void)s, (void)f, (void)t;
+    return true;
 }
 
 static bool generate_config(struct setup *s, const struct setup_file *f, struct text *t)
@@ -189,6 +195,8 @@ const struct setup_file setup_files[] = {
     {"relay.pgpass", SERVICE_RELAY, ACCESS_SERVICE, .generate = copy_passfile, .source = "pgpass"},
     {"backup.pgpass", SERVICE_BACKUP, ACCESS_SERVICE, .generate = copy_passfile,
      .source = "pgpass"},
+    {SETUP_POSTGRES_KEY, SERVICE_NODE, ACCESS_ROOT, .generate = generate_nothing},
+    {SETUP_POSTGRES_CERTIFICATE, SERVICE_NODE, ACCESS_ALL, true, .generate = generate_nothing},
     {"admin.credential", SERVICE_NODE, ACCESS_ROOT, .generate = generate_credential,
      .credential = "admin/host"},
     {"gateway.credential", SERVICE_GATEWAY, ACCESS_SERVICE, .generate = generate_credential,

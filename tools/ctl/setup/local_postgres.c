@@ -1,6 +1,7 @@
 /* Debian's PostgreSQL on this host: the server `main`, with a role and a database named holdfast.
  *
- * The server's configuration and its other databases are never changed. A comment on the role marks it as made for this
+ * The server's other databases are never changed, and of its configuration only the certificate (local_tls.c). A
+ * comment on the role marks it as made for this
  * cluster, in the transaction that creates it; the database is ours if that role owns it. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -216,17 +217,30 @@ static bool create_role(PGconn *c, const struct setup *s, struct state *state)
     return good;
 }
 
+bool local_postgres_find_port(const struct setup *s, char port[static 8])
+{
+    struct server server;
+    bool exists = find_server(s, &server);
+    memcpy(port, server.port, sizeof server.port);
+    return exists;
+}
+
+PGconn *local_postgres_connect(const char *port, char *error)
+{
+    char url[128];
+    (void)unsetenv("HOME");
+    snprintf(url, sizeof url, "host=/var/run/postgresql port=%s user=postgres dbname=postgres",
+             port);
+    const struct connect_config config = {
+        .url = url, .application_name = "holdfastctl", .purpose = CONNECT_WRITE};
+    return connect_database(&config, error);
+}
+
 static void serve_request(const void *question, void *result)
 {
     const struct request *r = question;
     struct state *state = result;
-    char url[128];
-    (void)unsetenv("HOME");
-    snprintf(url, sizeof url, "host=/var/run/postgresql port=%s user=postgres dbname=postgres",
-             r->server.port);
-    const struct connect_config config = {
-        .url = url, .application_name = "holdfastctl", .purpose = CONNECT_WRITE};
-    PGconn *c = connect_database(&config, state->error);
+    PGconn *c = local_postgres_connect(r->server.port, state->error);
     if (c == NULL) {
         return;
     }

@@ -11,6 +11,7 @@
 #ifndef TOOLS_CTL_SETUP_H
 #define TOOLS_CTL_SETUP_H
 
+#include <libpq-fe.h>
 #include <pwd.h>
 
 #include "net/link/address.h"
@@ -36,6 +37,10 @@
 #define SETUP_ACME_DIR    "/var/lib/holdfast-acme"
 #define SETUP_CERTIFICATE "tls.pem"
 #define SETUP_SELF_SIGNED "self-signed.crt" /* the public part, for clients */
+
+/* The key and certificate of the PostgreSQL that setup has installed, and the public part, for the other hosts. */
+#define SETUP_POSTGRES_KEY         "local-postgres.pem"
+#define SETUP_POSTGRES_CERTIFICATE "local-postgres.crt"
 
 /* The record of `recover`, and its stage until the node is started. */
 #define SETUP_RECOVERY_RECORD "recover.json"
@@ -317,6 +322,11 @@ void config_append_url(const struct setup *s, const char *passfile, struct text 
 
 /* ---- certificate.c ---- */
 
+/* Appends a new key and a self-signed certificate for the domain and the hosts. */
+void certificate_generate(const struct setup *s, const char *common_name, long days,
+                          struct text *pem);
+/* What follows the key in such a text; "" if it has no certificate. */
+const char *certificate_public_part(const char *pem);
 /* Appends the key and the chain: the files of the answer, or a new self-signed certificate. */
 bool certificate_provide(const struct setup *s, struct text *pem);
 /* Whether a gateway can use this key and chain for the domain. */
@@ -382,6 +392,16 @@ bool local_postgres_start(struct setup *s);
 bool local_postgres_check(struct setup *s);
 void local_postgres_describe_database(struct setup *s, struct text *t);
 bool local_postgres_create_database(struct setup *s);
+/* False: there is no server. */
+bool local_postgres_find_port(const struct setup *s, char port[static 8]);
+/* Connects as the superuser, in a process of the user postgres. NULL with a line in error, of CONNECT_ERROR_SIZE. */
+PGconn *local_postgres_connect(const char *port, char *error);
+
+/* ---- local_tls.c: the certificate of that server ---- */
+
+/* Whether other hosts may use the server, and could not verify it. */
+bool local_tls_is_needed(const struct setup *s);
+bool local_tls_install(struct setup *s);
 
 /* ---- preflight.c ---- */
 

@@ -62,6 +62,13 @@ static void describe_database(struct setup *s, struct text *t)
     }
 }
 
+static void describe_tls(struct setup *s, struct text *t)
+{
+    if (uses_local_postgres(s) && local_tls_is_needed(s)) {
+        text_appendf(t, "give this host's PostgreSQL a certificate that other hosts can verify");
+    }
+}
+
 /* ---- files and directories ---- */
 
 static void describe_files(struct setup *s, struct text *t)
@@ -188,10 +195,9 @@ static bool write_drop_in(struct setup *s)
 
 /* What a host lacks that has got only its configuration back. */
 static const struct setup_step empty_host_steps[] = {
-    {describe_server, local_postgres_start},
-    {describe_directories, prepare_directories},
-    {describe_drop_in, write_drop_in},
-    {describe_database, local_postgres_create_database},
+    {describe_server, local_postgres_start}, {describe_directories, prepare_directories},
+    {describe_drop_in, write_drop_in},       {describe_database, local_postgres_create_database},
+    {describe_tls, local_tls_install},
 };
 
 void steps_describe_empty_host(struct setup *s, struct text *t)
@@ -393,6 +399,7 @@ const struct setup_step setup_steps[] = {
     {describe_drop_in, write_drop_in},
     {repair_describe, repair_files},
     {describe_database, local_postgres_create_database},
+    {describe_tls, local_tls_install},
     {describe_schema, database_create_schema},
     {describe_node, create_node},
     {members_describe, members_update},

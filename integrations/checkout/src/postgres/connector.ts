@@ -153,7 +153,7 @@ export class Connector {
             const name = this.servers.length > 1 ? `${nameOf(server)}: ` : ""
             return `${name}${messageOf(error).replace(/[.\s]*$/, ".")}`
         })
-        const remedies = failures.map(({ error }) => tlsRemedy(error, this.url))
+        const remedies = failures.map(({ server, error }) => tlsRemedy(error, server, this.url))
         const noHost = this.url.all.host ? "" : "Unlike libpq, the service connects to localhost if the URL has no host."
         const message = [...new Set([...sentences, ...remedies, noHost, this.ignoredNote])].filter(part => part).join(" ")
         if (failures.every(({ error }) => isFinalRefusal(error))) return new FinalRefusal(message)

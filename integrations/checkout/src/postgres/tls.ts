@@ -2,9 +2,10 @@
  * Decides how a connection is encrypted, and what is verified.
  *
  * The modes are libpq's, with one exception: every request for TLS means verify-full, as in pg. The weaker meanings of require
- * and verify-ca need pg's parameter uselibpqcompat=true.
+ * and verify-ca need pg's parameter uselibpqcompat=true. Without any request, a server on another host is verified too.
  */
 import { existsSync, readFileSync } from "node:fs"
+import { isIPv4 } from "node:net"
 import path from "node:path"
 import { getCACertificates, type ConnectionOptions } from "node:tls"
 import { messageOf } from "../errors.js"
@@ -43,15 +44,19 @@ const FILE_PARAMETERS = Object.keys(DEFAULT_FILES)
 const UNTRUSTED = ["UNABLE_TO_VERIFY_LEAF_SIGNATURE", "SELF_SIGNED_CERT_IN_CHAIN", "DEPTH_ZERO_SELF_SIGNED_CERT",
     "UNABLE_TO_GET_ISSUER_CERT", "UNABLE_TO_GET_ISSUER_CERT_LOCALLY", "CERT_SIGNATURE_FAILURE"]
 
-/** The URL decides before PGSSLMODE does. */
-function modeOf({ given, all }: PostgresUrl): Mode {
+/** The URL decides before PGSSLMODE does. It is undefined if neither says anything about TLS. */
+function requestedMode({ given, all }: PostgresUrl): Mode | undefined {
     const { sslmode } = given
     if (sslmode === "disable") return sslmode
     if (given.sslrootcert === "system") return "verify-full"
     if (given.uselibpqcompat === "true" && (sslmode === "require" || sslmode === "verify-ca")) return sslmode
     if (sslmode || given.ssl || given.sslnegotiation === "direct" || FILE_PARAMETERS.some(name => given[name])) return "verify-full"
     if (all.sslmode === "disable" || all.sslmode === "allow") return all.sslmode
-    return all.sslmode ? "verify-full" : "prefer"
+    return all.sslmode ? "verify-full" : undefined
+}
+
+function isLoopback({ host }: Server): boolean {
+    return host.toLowerCase() === "localhost" || host === "::1" || isIPv4(host) && host.startsWith("127.")
 }
 
 function verificationOf(mode: Mode, { sslrootcert }: Parameters): Verification {
@@ -99,7 +104,8 @@ function withDefaultFiles(parameters: Parameters, { HOME }: Parameters): Paramet
 /** The transports to try, in this sequence. */
 export function transportsTo(server: Server, url: PostgresUrl, environment: Parameters): Transport[] {
     if (server.host.startsWith("/")) return [{ ...PLAIN, description: "" }]
-    const mode = modeOf(url), parameters = withDefaultFiles(url.all, environment)
+    const mode = requestedMode(url) ?? (isLoopback(server) ? "prefer" : "verify-full")
+    const parameters = withDefaultFiles(url.all, environment)
     const tls = encrypted(mode, parameters, environment), optionalTls = { ...tls, isExpected: isTlsUnsupported }
     if (mode === "disable") return [PLAIN]
     if (mode === "allow") return [OPTIONAL_PLAIN, optionalTls]
@@ -109,7 +115,7 @@ export function transportsTo(server: Server, url: PostgresUrl, environment: Para
     if (implicit.length === 0 || mode === "verify-ca" && !url.given.sslrootcert) return [tls]
     const warning = `The connection works only without ${implicit.join(" and ")}, which libpq would use. `
         + "To enforce a file, name it in the URL."
-    const isExpected = (error: unknown) => tlsRemedy(error, url) !== undefined
+    const isExpected = (error: unknown) => tlsRemedy(error, server, url) !== undefined
     return [tls, { ...encrypted(mode, url.given, environment), warning, isExpected }]
 }
 
@@ -118,10 +124,16 @@ function isTlsUnsupported(error: unknown): boolean {
 }
 
 /** What to change if `error` means that the server does not satisfy the TLS settings. Otherwise it is undefined. */
-export function tlsRemedy(error: unknown, url: PostgresUrl): string | undefined {
+export function tlsRemedy(error: unknown, server: Server, url: PostgresUrl): string | undefined {
     const { code = "" } = error as { code?: string }
+    const isCause = isTlsUnsupported(error) || code === "ERR_TLS_CERT_ALTNAME_INVALID" || UNTRUSTED.includes(code)
+    if (!isCause) return undefined
+    if (requestedMode(url) === undefined && !isLoopback(server)) {
+        return "A server on another host is verified by default. Give it a certificate for this name and set sslrootcert to that of "
+            + "its authority, or set sslmode=disable if the network is private."
+    }
     const { sslmode } = url.all
-    const isStricter = modeOf(url) === "verify-full" && sslmode !== "verify-full" && url.given.sslrootcert !== "system"
+    const isStricter = requestedMode(url) === "verify-full" && sslmode !== "verify-full" && url.given.sslrootcert !== "system"
     const request = sslmode ? `sslmode=${sslmode}` : "any TLS parameter"
     const difference = isStricter ? `Unlike libpq, the service treats ${request} as sslmode=verify-full. ` : ""
     if (isTlsUnsupported(error)) return `${difference}Turn on ssl at the server, or set sslmode=disable.`
@@ -129,7 +141,6 @@ export function tlsRemedy(error: unknown, url: PostgresUrl): string | undefined 
         return `${difference}Use a host name from the certificate. To verify only its authority, set `
             + "sslmode=verify-ca and uselibpqcompat=true."
     }
-    if (!UNTRUSTED.includes(code)) return undefined
     return `${difference}Set sslrootcert to the certificate of the server's authority.`
         + (isStricter ? " To encrypt without verifying, set sslmode=require and uselibpqcompat=true, without sslrootcert." : "")
 }
