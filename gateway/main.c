@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "gateway/pages/server/pages.h"
+#include "gateway/process/sandbox.h"
 #include "gateway/process/settings.h"
 #include "gateway/process/shares.h"
 #include "gateway/process/single.h"
@@ -55,6 +56,9 @@ int main(int argc, char **argv)
     if (pages_set_time_zone(given.time_zone) != 0) {
         return 1;
     }
+    if (!sandbox_check()) {
+        return 2;
+    }
     if (options_check_only()) {
         return settings_check();
     }
@@ -65,5 +69,5 @@ int main(int argc, char **argv)
     }
     shares_prepare(workers);
     settings_log_starting();
-    return workers == 1 ? single_run() : supervisor_run(workers);
+    return workers == 1 && given.sandbox == nullptr ? single_run() : supervisor_run(workers);
 }

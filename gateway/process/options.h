@@ -19,7 +19,7 @@ struct given {
     bool http2;
     uint64_t hsts_ms;
     struct option_list nodes, picture_hosts;
-    const char *workers;
+    const char *workers, *sandbox;
     bool reuse_port;
     uint64_t drain_delay_ms, drain_timeout_ms, queue_max, window_frames;
     uint64_t wait_ms, wait_max_ms, requests_max;

@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "gateway/api/shared_state.h"
+#include "gateway/process/sandbox.h"
 
 #define STALLED_TICKS (1000 / POOL_TICK_MS)
 #define HUNG_TICKS    (10000 / POOL_TICK_MS)
@@ -61,6 +62,9 @@ static _Noreturn void become_worker(struct pool *p, unsigned number, bool replac
     g->worker = number;
     g->workers = p->count;
     p->forked(g);
+    if (!sandbox_enter()) {
+        log_exit(1);
+    }
     exit(worker_run(g, &p->workers[number].channels, replacement));
 }
 

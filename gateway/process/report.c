@@ -14,6 +14,7 @@
 #include "base/config/setup_dir.h"
 #include "base/crc32c.h"
 #include "base/file.h"
+#include "gateway/api/monitor/board.h"
 #include "gateway/process/options.h"
 #include "net/client/client.h"
 #include "proto/node/gateway_report.h"
@@ -22,10 +23,9 @@
 #define UNIT_NAME_SIZE 64
 
 static uv_timer_t watch_timer;
-static struct stat compared; /* the version of the file that was compared last */
-static bool keys_file_changed;
-static uint32_t nodes_digest; /* at the start */
-static bool nodes_edited;
+static struct stat compared;                 /* the version of the file that was compared last */
+static uint32_t nodes_digest;                /* at the start */
+static bool keys_file_changed, nodes_edited; /* as they were last reported */
 
 /* ---- the file of API keys ---- */
 
@@ -40,7 +40,7 @@ static bool are_same_keys(const struct api_keys *a, const struct api_keys *b)
     return same;
 }
 
-static bool has_keys_in_use(const struct gateway *g, const char *path)
+static bool has_keys_in_use(const struct api_keys *in_use, const char *path)
 {
     char why[128];
     char *text = check_malloc(API_KEYS_FILE_SIZE_MAX + 1);
@@ -48,24 +48,24 @@ static bool has_keys_in_use(const struct gateway *g, const char *path)
     ssize_t size = file_read(path, text, API_KEYS_FILE_SIZE_MAX + 1);
     bool same = size >= 0 &&
                 api_keys_parse(keys, (struct str){text, (uint32_t)size}, why, sizeof why) == 0 &&
-                are_same_keys(keys, &g->keys);
+                are_same_keys(keys, in_use);
     free(keys);
     free(text);
     return same;
 }
 
 /* Sets keys_file_changed, unless the file is the version that was compared last. A pipe cannot be read twice. */
-static void compare_keys_file(const struct gateway *g)
+static void compare_keys_file(struct board *b, const struct api_keys *in_use)
 {
     const char *path = given.secret_files.api_keys;
     struct stat now;
     if (path == NULL || stat(path, &now) != 0) {
-        keys_file_changed = path != NULL;
+        b->keys_file_changed = path != NULL;
         compared = (struct stat){0};
     } else if (now.st_ino != compared.st_ino || now.st_size != compared.st_size ||
                now.st_ctim.tv_sec != compared.st_ctim.tv_sec ||
                now.st_ctim.tv_nsec != compared.st_ctim.tv_nsec) {
-        keys_file_changed = S_ISREG(now.st_mode) && !has_keys_in_use(g, path);
+        b->keys_file_changed = S_ISREG(now.st_mode) && !has_keys_in_use(in_use, path);
         compared = now;
     }
 }
@@ -171,6 +171,8 @@ static void send_current(const struct gateway *g)
     struct arena arena;
     char host[HOST_NAME_MAX + 1] = "", setup_dir[PATH_MAX];
     Holdfast__GatewayReport r = HOLDFAST__GATEWAY_REPORT__INIT;
+    keys_file_changed = g->board->keys_file_changed;
+    nodes_edited = g->board->nodes_edited;
     arena_init(&arena);
     (void)gethostname(host, sizeof host - 1);
     setup_dir_of(given.secret_files.cluster_key, setup_dir);
@@ -198,13 +200,24 @@ static uint32_t digest_nodes_in_file(void)
     return digest;
 }
 
+void report_watch_files(struct board *b, const struct api_keys *keys, bool is_reloaded)
+{
+    if (is_reloaded) {
+        compared = (struct stat){0};
+    }
+    compare_keys_file(b, keys);
+    b->nodes_edited = digest_nodes_in_file() != nodes_digest;
+}
+
 static void watch_cb(uv_timer_t *timer)
 {
-    bool keys_before = keys_file_changed, nodes_before = nodes_edited;
-    compare_keys_file(timer->data);
-    nodes_edited = digest_nodes_in_file() != nodes_digest;
-    if (keys_file_changed != keys_before || nodes_edited != nodes_before) {
-        send_current(timer->data);
+    struct gateway *g = timer->data;
+    if (g->board->is_single) {
+        report_watch_files(g->board, &g->keys, false);
+    }
+    if (g->board->keys_file_changed != keys_file_changed ||
+        g->board->nodes_edited != nodes_edited) {
+        send_current(g);
     }
 }
 
@@ -215,8 +228,9 @@ void report_init(void)
 
 void report_send(struct gateway *g)
 {
-    compared = (struct stat){0};
-    compare_keys_file(g);
+    if (g->board->is_single) {
+        report_watch_files(g->board, &g->keys, true);
+    }
     send_current(g);
 }
 

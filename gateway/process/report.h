@@ -7,6 +7,9 @@
 
 /* Once, after the options were read, and before workers are started. */
 void report_init(void);
+/* Compares the file of API keys with these keys and the list of nodes with that of the start, and notes the results on the
+ * board. A supervisor calls it for its workers, which may be unable to read the files. is_reloaded: the keys are new. */
+void report_watch_files(struct board *b, const struct api_keys *keys, bool is_reloaded);
 /* Sends the first report, and begins to watch the files. The gateway has its client. */
 void report_start(struct gateway *g);
 /* After a reload. */

@@ -373,6 +373,11 @@ const struct link_keys *settings_cluster_keys(void)
     return &held.secrets.cluster;
 }
 
+const struct api_keys *settings_api_keys(void)
+{
+    return &held.secrets.keys;
+}
+
 struct tls_server *settings_certificate(void)
 {
     return held.tls;

@@ -22,6 +22,7 @@ void settings_use_jwks(struct gateway *g);
 
 /* These describe the settings that are held, so they come before settings_use. */
 const struct link_keys *settings_cluster_keys(void);
+const struct api_keys *settings_api_keys(void);
 struct tls_server *settings_certificate(void); /* NULL: plain HTTP */
 
 void settings_log_starting(void);

@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "gateway/api/monitor/order_history.h"
 #include "gateway/process/dispatch.h"
+#include "gateway/process/report.h"
 #include "gateway/process/settings.h"
 #include "gateway/tls/tickets.h"
 #include "gateway/tls/tls_server.h"
@@ -56,6 +57,7 @@ static bool load_for_all(bool (*load)(void), enum worker_command command)
     bool loaded = load();
     int tape = file_tape_stop();
     if (loaded) {
+        report_watch_files(pool.board, settings_api_keys(), true);
         pool_command(&pool, command, tape);
     }
     channel_close_end(&tape);
@@ -84,6 +86,7 @@ static void tick(uint64_t now_ms)
     (void)load_for_all(settings_poll_jwks, WORKER_LOAD_JWKS);
     const struct tls_server *tls = settings_certificate();
     pool.board->certificate_failed = tls != NULL && tls_server_reload_failed(tls);
+    report_watch_files(pool.board, settings_api_keys(), false);
     pool.board->supervisor_cpu_ns = board_own_cpu_ns();
     if (now_ms >= step_ms) {
         order_steps_add(pool.board);

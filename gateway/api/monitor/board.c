@@ -31,9 +31,10 @@ static size_t stats_size(void)
 
 struct board *board_create(unsigned workers, struct gateway *only)
 {
-    CHECK((workers == 1) == (only != NULL));
+    CHECK(workers == 1 || only == NULL);
     struct board *b = shared_memory_create(board_size(workers));
     b->workers = workers;
+    b->is_single = only != NULL;
     b->order_steps = order_steps_create();
     b->supervisor_pid = getpid();
     for (struct board_slot *s = b->slots; s < b->slots + workers; s++) {
@@ -47,7 +48,7 @@ struct board *board_create(unsigned workers, struct gateway *only)
 void board_destroy(struct board *b)
 {
     for (struct board_slot *s = b->slots; s < b->slots + b->workers; s++) {
-        shared_memory_destroy(b->workers > 1 ? s->gateway : NULL, sizeof *s->gateway);
+        shared_memory_destroy(b->is_single ? NULL : s->gateway, sizeof *s->gateway);
         shared_memory_destroy(s->stats, stats_size());
     }
     order_steps_destroy(b->order_steps);
@@ -67,7 +68,7 @@ uint64_t board_own_cpu_ns(void)
 static void count_leader_changes(struct board *b, struct worker_report *r,
                                  const struct client_info *info)
 {
-    if (b->workers == 1) {
+    if (b->is_single) {
         b->leader_changes = info->leader_changes_total;
     } else if (info->leader_id != 0 && info->leader_changes_total != r->leader_changes) {
         r->leader_changes = info->leader_changes_total;
@@ -261,7 +262,7 @@ static void add_usage(struct usage *u, int pid)
 
 void board_write_processes(const struct board *b, const struct figures *sum, struct text *t)
 {
-    if (b->workers == 1) {
+    if (b->is_single) {
         metrics_process(t);
         return;
     }

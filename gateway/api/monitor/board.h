@@ -61,11 +61,13 @@ struct board_slot {
 
 struct board {
     unsigned workers;
+    bool is_single;                  /* one process, without a supervisor */
     struct order_steps *order_steps; /* order_history.h */
     /* written by the supervisor */
     int supervisor_pid;
     _Atomic uint64_t supervisor_cpu_ns, replacements;
     atomic_bool certificate_failed;
+    atomic_bool keys_file_changed, nodes_edited; /* gateway/process/report.h */
     /* written by all workers */
     _Atomic uint64_t leader_id, leader_changes;
     _Alignas(64) _Atomic uint64_t logged; /* access_log.c */

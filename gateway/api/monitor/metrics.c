@@ -22,7 +22,7 @@ void metrics_init(struct gateway *g)
 
 void metrics_close(struct gateway *g)
 {
-    if (g->board->workers == 1) {
+    if (g->board->is_single) {
         board_destroy(g->board);
         g->board = NULL;
     }

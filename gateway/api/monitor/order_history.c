@@ -127,7 +127,7 @@ void order_history_start(struct order_history *h)
 {
     CHECK(uv_timer_init(h->gateway->http.loop, &h->timer) == 0);
     h->timer.data = h;
-    if (h->gateway->board->workers == 1) {
+    if (h->gateway->board->is_single) {
         CHECK(uv_timer_start(&h->timer, step_cb, HISTORY_STEP_MS, HISTORY_STEP_MS) == 0);
     }
 }

@@ -5,6 +5,7 @@
 """
 import contextlib
 import fcntl
+import http.client
 import json
 import os
 import pathlib
@@ -18,10 +19,11 @@ import tempfile
 
 import harness
 import programs
+from certificates import Authority
 from faultclock import FaultClock
 from faultio import Faults
 from own_mounts import unshare_mounts
-from processes import children, is_stopped, start_time, wait_until
+from processes import children, free_port, is_stopped, start_time, wait_until
 from served_host import ADMIN, BACKUP, GATEWAY, NODE, PATIENCE_S, RELAY, SERVICES, Host, Serve, wait_gone
 from skips import NO_NAMESPACES, can_make_namespaces, skip_part
 from terminal import Terminal
@@ -125,6 +127,45 @@ def test_reload_restart_and_json():
             assert {record["service"] for record in records} == {"serve", *SERVICES}
             assert any(r["service"] == GATEWAY and r.get("status") for r in records), "JSON keeps its members"
             assert any(r["service"] == ADMIN and "GET /v1/sales/" in r["message"] for r in records), "text is wrapped"
+
+
+def test_the_public_gateway_cannot_read_the_root_key():
+    """The gateway is told to serve the key as a challenge of certbot, by a symbolic link to its directory."""
+    with new_host([NODE, GATEWAY]) as host, tempfile.TemporaryDirectory() as public:
+        shutil.copy(host.folder / "root.key", host.folder / "key")  # a challenge has no dot in its name
+        host.write(NODE, root_key_file=host.folder / "key")
+        chain, key, log = str(host.folder / "tls.crt"), str(host.folder / "tls.key"), pathlib.Path(public, "logs/access.log")
+        Authority(host.folder / "authority").issue(chain, key)
+        challenges, redirect = pathlib.Path(public, "acme/.well-known/acme-challenge"), f"127.0.0.1:{free_port()}"
+        challenges.mkdir(parents=True)
+        log.parent.mkdir()
+        (challenges / "token").write_text("proof")
+        host.write(GATEWAY, tls_cert_file=chain, tls_key_file=key, listen_redirect=redirect, acme_dir=f"{public}/acme",
+                   access_log=log)
+        listening = rf"listening.*port={redirect.partition(':')[2]}\b"
+
+        def challenge(name):
+            with contextlib.closing(http.client.HTTPConnection(redirect, timeout=PATIENCE_S)) as connection:
+                connection.request("GET", f"/.well-known/acme-challenge/{name}")
+                return connection.getresponse().read().decode()
+
+        with host.serve() as serve:
+            serve.wait_for(listening)
+            assert challenge("token") == "proof"
+            shutil.rmtree(challenges)
+            challenges.symlink_to(host.folder)
+            assert "no such challenge" in challenge("key")
+            serve.wait_for("cannot serve the ACME challenge .*Permission denied")
+            # Files that are replaced still reach the workers, and a rotated log is created again.
+            programs.write_whole(host.folder / "api-keys", programs.api_keys_text({"backend": "key", "viewer": "other"}))
+            log.rename(f"{log}.1")
+            serve.process.send_signal(signal.SIGHUP)
+            serve.wait_for("reloaded api_keys=2")
+            assert log.exists()
+            assert serve.finish(signal.SIGTERM) == 0
+        with host.serve("--no-sandbox") as serve:
+            serve.wait_for(listening)
+            assert challenge("key") == (host.folder / "key").read_text()
 
 
 def test_backoff_until_the_port_is_free():

@@ -16,7 +16,6 @@ import sys
 import tempfile
 import threading
 import time
-import unittest.mock
 import uuid
 
 import harness
@@ -36,9 +35,9 @@ from time_jump import HOUR_MS, TimeJump
 BUILD = harness.build()
 
 
-def ctl_at(url, *arguments, status=OK, timeout="30s"):
+def ctl_at(url, *arguments, status=OK, timeout="30s", **variables):
     """Runs a command that needs only the database. Returns both streams."""
-    cli = Holdfastctl(BUILD / "tools/ctl/holdfastctl", HOLDFAST_POSTGRES_URL=url)
+    cli = Holdfastctl(BUILD / "tools/ctl/holdfastctl", HOLDFAST_POSTGRES_URL=url, **variables)
     done = cli.ctl(*arguments, "--timeout", timeout, status=status, timeout=180)
     return done.stdout + done.stderr
 
@@ -278,10 +277,8 @@ def test_another_host_is_verified():
             assert "sslmode=disable" in ctl_at(without_tls, "migrate", "up", status=UNREACHABLE)
             for mode in ("disable", "prefer"):
                 ctl_at(f"{without_tls}?sslmode={mode}", "migrate", "up")
-            with unittest.mock.patch.dict(os.environ, PGSSLMODE="prefer"):
-                ctl_at(without_tls, "migrate", "up")
-            with unittest.mock.patch.dict(os.environ, SSL_CERT_FILE=authority.file):  # as an authority of the host
-                ctl_at(with_tls, "migrate", "up")
+            ctl_at(without_tls, "migrate", "up", PGSSLMODE="prefer")
+            ctl_at(with_tls, "migrate", "up", SSL_CERT_FILE=authority.file)  # as an authority of the host
             with node(down) as cluster:
                 open_shop(cluster)
             with node(with_tls + trusted) as cluster:

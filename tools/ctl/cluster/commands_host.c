@@ -206,7 +206,8 @@ static const struct ctl_command rows[] = {
                .initial = "/etc/holdfast"}),
      OPTIONS(
        {"log-format", CTL_CHOICE, "FORMAT", "format of the log, for all services",
-        .choices = "text|json", .initial = "text", .environment = "HOLDFAST_LOG_FORMAT"}),
+        .choices = "text|json", .initial = "text", .environment = "HOLDFAST_LOG_FORMAT"},
+       {"no-sandbox", CTL_FLAG, NULL, "run without Landlock; the public gateway can then read the root key"}),
      .role = CTL_LOCAL, .run = serve_run},
 };
 /* clang-format on */

@@ -338,7 +338,8 @@ static void begin_check(struct supervisor *s, struct child *c)
     }
 }
 
-static void load_children(struct supervisor *s, const char *given, const char *log_format)
+static void load_children(struct supervisor *s, const char *given, const char *log_format,
+                          bool has_sandbox)
 {
     char directory[PATH_MAX], host_directory[PATH_MAX];
     size_t absent = 0;
@@ -350,7 +351,7 @@ static void load_children(struct supervisor *s, const char *given, const char *l
     }
     bool is_host = realpath(SERVICES_CONFIG_DIR, host_directory) != NULL &&
                    strcmp(directory, host_directory) == 0;
-    struct unit_source source = {directory, is_host, log_format};
+    struct unit_source source = {directory, is_host, log_format, has_sandbox};
     for (enum service_kind kind = 0; kind < SERVICES; kind++) {
         enum unit_result rv = unit_load(&s->children[kind].unit, kind, &source);
         absent += rv == UNIT_ABSENT;
@@ -385,7 +386,7 @@ enum ctl_exit serve_run(struct ctl *ctl)
     for (size_t i = 0; i < SERVICES; i++) {
         s.children[i].outputs[0].fd = s.children[i].outputs[1].fd = -1;
     }
-    load_children(&s, ctl_text(ctl, "DIR"), format_name);
+    load_children(&s, ctl_text(ctl, "DIR"), format_name, !ctl_given(ctl, "no-sandbox"));
     supervise(&s);
     for (size_t i = 0; i < SERVICES; i++) {
         unit_close(&s.children[i].unit);

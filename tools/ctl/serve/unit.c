@@ -204,6 +204,10 @@ enum unit_result unit_load(struct unit *u, enum service_kind kind, const struct 
         return UNIT_INVALID;
     }
     words_add(&u->arguments, u->path);
+    if (kind == SERVICE_GATEWAY && !u->has_user && source->has_sandbox) {
+        words_add(&u->arguments, "--sandbox");
+        words_add(&u->arguments, source->directory);
+    }
     if (kind != SERVICE_BACKUP) {
         load_daemon(u, file);
     } else if (!load_backup(u, source, file)) {

@@ -47,6 +47,7 @@ struct unit_source {
     const char *directory; /* an absolute path */
     bool is_host; /* it is SERVICES_CONFIG_DIR, whose services root runs as their own users */
     const char *log_format;
+    bool has_sandbox; /* for a public gateway that gets no user of its own */
 };
 
 /* The caller closes the unit whatever the result. */
