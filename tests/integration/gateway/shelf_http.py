@@ -424,8 +424,8 @@ def test_no_route_shows_buyers_to_the_warehouse(w: Warehouse) -> None:
     values = {"sku": ["walked"], "sale": ["shop"], "order": [paid, refunded, unpaid], "user": ["ann"],
               "/v1/orders": ["", "?sku=walked", "?unshipped=true"], "/v1/skus/{sku}/changes": ["", "?shipments=true"]}
     bodies: dict[str, Json] = {
-        "/v1/skus/{sku}/write-off": {"units": 1}, "/v1/skus/{sku}/count": {"on_hand": 1}, "/v1/stock/lookups": {"skus": ["walked"]},
-        "/v1/skus/{sku}/adjustments": {"delta": -1}}
+        "/v1/skus/{sku}/write-off": {"units": 1}, "/v1/skus/{sku}/count": {"on_hand": 1},
+        "/v1/stock/lookups": {"skus": ["walked"]}, "/v1/skus/{sku}/adjustments": {"delta": -1}}
     responses = walk_routes(w, "warehouse", values, bodies)
     for request in ("GET /v1/skus/walked/missing", "POST /v1/skus/walked/write-off", "GET /v1/orders?sku=walked"):
         assert unpaid.encode() in responses[request], responses[request]

@@ -290,9 +290,9 @@ def check_dump_is_verified(cluster, folder, url):
     spy = folder / "pg_dump"
     spy.write_text(f'#!/bin/sh\necho "$@" > {folder}/new && mv {folder}/new {folder}/arguments\nexit 1\n')
     spy.chmod(0o755)
-    backup = Process("backup", ["env", f"PATH={folder}:{os.environ['PATH']}", str(BUILD / "tools/ctl/holdfastctl"), "backup", "run",
-                                str(folder / "backup"), "--postgres-url", url, "--endpoints", cluster.node(1).address,
-                                "--cluster-key-file", cluster.link_keys.admin()])
+    backup = Process("backup", ["env", f"PATH={folder}:{os.environ['PATH']}", str(BUILD / "tools/ctl/holdfastctl"),
+                                "backup", "run", str(folder / "backup"), "--postgres-url", url,
+                                "--endpoints", cluster.node(1).address, "--cluster-key-file", cluster.link_keys.admin()])
     try:
         wait("pg_dump runs", (folder / "arguments").exists)
     finally:

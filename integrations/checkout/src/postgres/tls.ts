@@ -129,8 +129,8 @@ export function tlsRemedy(error: unknown, server: Server, url: PostgresUrl): str
     const isCause = isTlsUnsupported(error) || code === "ERR_TLS_CERT_ALTNAME_INVALID" || UNTRUSTED.includes(code)
     if (!isCause) return undefined
     if (requestedMode(url) === undefined && !isLoopback(server)) {
-        return "A server on another host is verified by default. Give it a certificate for this name and set sslrootcert to that of "
-            + "its authority, or set sslmode=disable if the network is private."
+        return "A server on another host is verified by default. Give it a certificate for this name and set sslrootcert to "
+            + "that of its authority, or set sslmode=disable if the network is private."
     }
     const { sslmode } = url.all
     const isStricter = requestedMode(url) === "verify-full" && sslmode !== "verify-full" && url.given.sslrootcert !== "system"
