@@ -86,14 +86,18 @@ class Reader:
         if self.database:
             self.start_postgres()
 
+    def trust_postgres(self, host: hosts.Host) -> None:
+        """Adds the authority of the database host, as the pages require. It also survives update-ca-certificates."""
+        file = "/usr/local/share/ca-certificates/database.crt"
+        host.write(file, pathlib.Path(Authority(self.folder / "database-authority").file).read_text(encoding="ascii"))
+        self.do([host], f"cat {file} >> /etc/ssl/certs/ca-certificates.crt")
+
     def issue_postgres_certificate(self) -> None:
-        """From an authority that the nodes' hosts trust, as the pages require. It also survives update-ca-certificates."""
-        authority, files = Authority(self.folder / "database-authority"), self.database.root / "root"
-        authority.issue(str(files / "db.crt"), str(files / "db.key"),
-                        names=["DNS:db", f"IP:{self.database.address}"])
+        files = self.database.root / "root"
+        Authority(self.folder / "database-authority").issue(str(files / "db.crt"), str(files / "db.key"),
+                                                            names=["DNS:db", f"IP:{self.database.address}"])
         for host in self.nodes:
-            host.write("/usr/local/share/ca-certificates/database.crt", pathlib.Path(authority.file).read_text(encoding="ascii"))
-        self.do(self.nodes, "cat /usr/local/share/ca-certificates/database.crt >> /etc/ssl/certs/ca-certificates.crt")
+            self.trust_postgres(host)
 
     def start_postgres(self) -> None:
         binaries = sorted(glob.glob("/usr/lib/postgresql/*/bin"))[-1]

@@ -104,6 +104,7 @@ def lose(reader, buyers, lost, name, address):
     lost.power_off(orderly=False)
     new = hosts.Host(reader.folder / address, address, name)
     shutil.copy(reader.package, new.root / "root")
+    reader.trust_postgres(new)
     reader.do([new], "apt install ./holdfast_*.deb")
     buyers.wait_for(5)
     return new
