@@ -270,6 +270,9 @@ static void check_skus(struct audit *a)
                s->id_size, s->id);
         const struct sku_shelf *shelf = sku_shelf_at(e, i);
         expect(a,
+               sku_to_restock_at(e, i)->units >= 0 && sku_to_restock_at(e, i)->units <= STOCK_MAX,
+               "SKU %.*s: the units that wait for a restock are out of range", s->id_size, s->id);
+        expect(a,
                shelf->shipped == a->shipped[i] + shelf->shipped_retired &&
                    shelf->shipped_retired >= 0 && shelf->shipped_retired <= s->sold_retired,
                "SKU %.*s: shipped is not what orders have shipped", s->id_size, s->id);

@@ -19,7 +19,7 @@ engine_sources = files(
   'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c', 'cluster/order_evict.c',
   'recovery/hold.c', 'recovery/hold_older.c', 'recovery/withheld.c',
-  'shelf/order_shipped.c', 'shelf/shelf.c', 'shelf/shipment.c', 'shelf/shortfall.c',
+  'shelf/order_shipped.c', 'shelf/shelf.c', 'shelf/shipment.c', 'shelf/shortfall.c', 'shelf/to_restock.c',
   'views/cheaper_sales.c',
   'views/event_view.c', 'views/holders.c', 'views/line_view.c', 'views/order_find.c', 'views/payment_find.c',
   'views/view.c',

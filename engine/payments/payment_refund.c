@@ -137,7 +137,7 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total,
         return RESULT_OK;
     }
     refund.order_refund.amount = late ? 0 : total - before;
-    enum result result = order_refund(e, &refund, r);
+    enum result result = order_refund_by_platform(e, &refund, r);
     return result == RESULT_ORDER_OUTDATED ? refund_money_only(e, slot, &refund, r) : result;
 }
 

@@ -8,6 +8,7 @@
 
 #include "engine/orders/demand.h"
 #include "engine/shelf/order_shipped.h"
+#include "engine/shelf/shelf.h"
 #include "engine/state/derived.h"
 
 static enum result refuse(struct reply *r, enum ambiguity ambiguity)

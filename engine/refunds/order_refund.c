@@ -39,6 +39,7 @@
 #include "engine/shelf/order_shipped.h"
 #include "engine/shelf/shelf.h"
 #include "engine/shelf/shortfall.h"
+#include "engine/shelf/to_restock.h"
 #include "engine/state/derived.h"
 
 void order_consume_units(struct engine *e, const struct demand_item *item, struct stock_entry entry,
@@ -59,6 +60,15 @@ static uint32_t count_entries(const struct engine *e, const struct plan *p, bool
     struct demand d;
     plan_demand(e, p, &d);
     return gone && rule_in_force(e, RULE_STOCK_HAS_LEDGER) ? d.count : 0;
+}
+
+/* Call it before the units are consumed. */
+static void keep_unshipped(struct engine *e, const struct demand_item *item,
+                           const struct command *c)
+{
+    int64_t unshipped = item->held - item->shipped;
+    int64_t absent = c->is_booked ? 0 : stock_count_absent(e, item->sku, unshipped);
+    to_restock_add(e, item->sku, unshipped - absent);
 }
 
 /* The units leave the SKU's sold ones. */
@@ -86,6 +96,9 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
         } else if (c->order_refund.restock) {
             stock_restock(e, order_sale(e, slot), d.item[i].sku, d.item[i].held);
         } else {
+            if (p->stays_on_hand) {
+                keep_unshipped(e, &d.item[i], c);
+            }
             order_consume_units(e, &d.item[i], entry, c);
         }
     }
@@ -229,6 +242,17 @@ static void restore_units(struct engine *e, uint32_t slot, const struct demand_i
     }
 }
 
+void order_end_to_restock(struct engine *e, uint32_t slot, const struct plan *p)
+{
+    struct demand d;
+    plan_demand(e, p, &d);
+    for (const struct demand_item *item = d.item; item < d.item + d.count; item++) {
+        if (!shelf_was_counted_after(e, item->sku, order_shelf_at(e, slot)->written_off_event)) {
+            to_restock_remove(e, item->sku, item->held - item->shipped);
+        }
+    }
+}
+
 /* A refunded order counts again. restored: its units that do. */
 static void reopen(struct engine *e, uint32_t slot, const struct command *c, bool late,
                    struct plan *restored)
@@ -249,6 +273,9 @@ static void reopen(struct engine *e, uint32_t slot, const struct command *c, boo
     order_set_shipped(e, slot, (const uint32_t[ORDER_LINES_MAX]){0});
     for (uint32_t i = 0; i < d.count; i++) {
         restore_units(e, slot, &d.item[i], c);
+    }
+    if (!c->order_refund.restock) { /* A restock keeps only the units that it names. */
+        order_end_to_restock(e, slot, restored);
     }
 }
 
@@ -425,12 +452,13 @@ static void refund_pair(struct engine *e, struct order_pair pair, const struct p
     }
 }
 
-/* The units that the last refund writes off can come back, by a restock or with the money. Missing ones must not, so since
- * format 6 they leave the order in a step before it. This moves them from *p to *missing. */
+/* The units that the last refund writes off can come back, by a restock or with the money. Missing ones and backorders must
+ * not, so since format 6 they leave the order in a step before it. This moves them from *p to *missing. */
 static void split_off_missing(const struct engine *e, uint32_t holder, struct plan *p,
                               struct plan *missing)
 {
     plan_nothing(e, holder, missing);
+    missing->stays_on_hand = p->stays_on_hand; /* the other parts of their kits */
     if (!p->whole || !rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK)) {
         return;
     }
@@ -446,7 +474,8 @@ static void split_off_missing(const struct engine *e, uint32_t holder, struct pl
     }
 }
 
-enum result order_refund(struct engine *e, const struct command *c, struct reply *r)
+static enum result refund(struct engine *e, const struct command *c, bool by_platform,
+                          struct reply *r)
 {
     bool part = c->order_refund.lines_count > 0 || c->order_refund.amount > 0;
     if (part && c->key.len == 0) {
@@ -490,6 +519,7 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
     }
     uint32_t returnable = payment_to_return(e, slot);
     bool writes_off = paid && !c->order_refund.restock;
+    p.stays_on_hand = by_platform;
     struct plan missing = {.count = 0};
     if (writes_off && !c->is_booked) {
         split_off_missing(e, pair.units, &p, &missing);
@@ -519,4 +549,14 @@ enum result order_refund(struct engine *e, const struct command *c, struct reply
                              ? order_at(e, pair.money)->amount - p.amount_left + p.amount
                              : 0;
     return RESULT_OK;
+}
+
+enum result order_refund(struct engine *e, const struct command *c, struct reply *r)
+{
+    return refund(e, c, false, r);
+}
+
+enum result order_refund_by_platform(struct engine *e, const struct command *c, struct reply *r)
+{
+    return refund(e, c, true, r);
 }

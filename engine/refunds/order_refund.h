@@ -8,6 +8,8 @@
 #include "engine/state/state.h"
 
 enum result order_refund(struct engine *e, const struct command *c, struct reply *r);
+/* The same for the payment platform, which knows nothing about units. Those that are on the shelf stay on hand. */
+enum result order_refund_by_platform(struct engine *e, const struct command *c, struct reply *r);
 /* Carries out a plan for one order. The caller has made sure of room for its event and its entries in the ledger. */
 void order_apply_refund(struct engine *e, uint32_t slot, const struct plan *p,
                         const struct command *c);
@@ -15,6 +17,8 @@ void order_apply_refund(struct engine *e, uint32_t slot, const struct plan *p,
 uint32_t order_count_restorable(const struct engine *e, uint32_t slot);
 /* These units count as sold again, and the order is paid, but no money comes back: one event, and one for each of the SKUs. */
 void order_reopen(struct engine *e, uint32_t slot, const struct command *c);
+/* These units of the order, which its last refund wrote off, are back in the stock, and so no longer wait for a restock. */
+void order_end_to_restock(struct engine *e, uint32_t slot, const struct plan *p);
 /* So much of what the order gave back is here again; at most all of that. The caller has made sure of room for an event.
  * An order that was refunded is paid then. Units that went on sale stay there. late: its payment came
  * too late, so it waits for its refund again. */

@@ -101,6 +101,7 @@ enum result order_restock(struct engine *e, const struct command *c, uint32_t sl
     refusal = plan_refund(e, c, holder, &p, r); /* now that no money is left */
     CHECK(refusal == RESULT_OK);
     add_counted_units(e, pair.units, &p);
+    order_end_to_restock(e, pair.units, &p);
     order_apply_refund(e, pair.units, &p, c);
     if (!p.whole) {
         struct command write_off = *c;

@@ -175,6 +175,7 @@ void plan_part(const struct engine *e, const struct plan *p, struct order_pair p
 {
     plan_nothing(e, slot, out);
     out->whole = p->whole;
+    out->stays_on_hand = p->stays_on_hand;
     if (slot == pair.money) {
         out->amount = p->amount;
     } else {

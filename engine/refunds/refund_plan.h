@@ -20,8 +20,9 @@ struct plan {
     int64_t paid; /* for the units, if the amount follows from them; else 0 */
     int64_t
         unassigned; /* refunded money that may have been for the units, so that the amount is in doubt */
-    bool first;     /* nothing went back before */
-    bool whole;     /* nothing is left afterwards */
+    bool first;         /* nothing went back before */
+    bool whole;         /* nothing is left afterwards */
+    bool stays_on_hand; /* nobody has said what becomes of the units: see shelf/to_restock.h */
     bool were_gone; /* the units have left the stock before, so they make up for no missing ones */
 };
 

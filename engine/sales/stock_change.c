@@ -18,6 +18,7 @@
 #include "engine/recovery/withheld.h"
 #include "engine/sales/stock.h"
 #include "engine/shelf/shelf.h"
+#include "engine/shelf/to_restock.h"
 #include "engine/state/derived.h"
 #include "engine/views.h"
 #include "proto/record/shard.h"
@@ -144,7 +145,8 @@ enum result stock_adjust(struct engine *e, const struct command *c, struct reply
 static enum result count_on_hand(struct engine *e, uint32_t slot, const struct command *c,
                                  struct reply *r)
 {
-    int64_t difference = c->stock_count.counted - shelf_figures_of(e, slot).on_hand;
+    const struct shelf_figures shelf = shelf_figures_of(e, slot);
+    int64_t difference = c->stock_count.counted - (shelf.on_hand - shelf.to_restock);
     if (engine_awaits_withheld(e) || !event_room_for(e, 1)) {
         return RESULT_BACKLOG_FULL; /* Both wait for PostgreSQL. */
     }
@@ -156,6 +158,7 @@ static enum result count_on_hand(struct engine *e, uint32_t slot, const struct c
     if (difference != 0) {
         stock_receive(e, slot, difference);
     }
+    to_restock_clear(e, slot);
     sku_shelf_edit(e, slot)->counted_event = e->root->event_next;
     stock_add_entry(e, slot,
                     &(struct stock_entry){.kind = STOCK_COUNT,
@@ -223,6 +226,9 @@ enum result stock_count(struct engine *e, const struct command *c, struct reply 
     if (result == RESULT_OK) {
         r->amount = difference;
         withheld_apply(e, slot, c);
+    }
+    if (result == RESULT_OK && !command_changes_lost_units(c)) { /* That one counts nothing. */
+        to_restock_clear(e, slot);
     }
     return result;
 }

@@ -4,6 +4,7 @@
 #include "engine/event_queue.h"
 #include "engine/orders/order_settle.h"
 #include "engine/sales/stock.h"
+#include "engine/shelf/shelf.h"
 
 static enum event_kind kind_of(enum shipment_cause cause)
 {
@@ -68,11 +69,6 @@ void order_lower_shipped(struct engine *e, uint32_t slot, const uint32_t *units,
                          enum shipment_cause cause, const struct command *c)
 {
     change_shipped(e, slot, units, -1, cause, c);
-}
-
-bool shipments_are_recorded(const struct engine *e)
-{
-    return scalars_at(e, 0)->first_shipment_event != 0;
 }
 
 void shipments_note_first(struct engine *e)

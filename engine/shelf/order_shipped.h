@@ -16,9 +16,6 @@ void order_raise_shipped(struct engine *e, uint32_t slot, const uint32_t *units,
 void order_lower_shipped(struct engine *e, uint32_t slot, const uint32_t *units,
                          enum shipment_cause cause, const struct command *c);
 
-/* Whether the shop records shipments, which it does from its first one on. Only then does a unit that is not marked as shipped
- * prove anything. Always false before format 10. */
-bool shipments_are_recorded(const struct engine *e);
 /* Call it before the event of a shipment or of an import is added. */
 void shipments_note_first(struct engine *e);
 /* Call it right after the raise to format 10, because format 9 does not note the first shipment. It reads every SKU. */

@@ -1,6 +1,6 @@
 /* shelf: the units of a SKU that are physically there. Since format 9. docs/internals/design/stock.md
  *
- *     on_hand = received + withheld - shipped
+ *     on_hand = received + withheld + to_restock - shipped
  *
  * A shelf moves with every delivery, write-off, correction, shipment, refund and exchange. Ordering, paying and cancelling an
  * unpaid order do not move it, so buyers cannot spoil a count. All shelves move at the raise to format 9, when the withheld
@@ -14,13 +14,17 @@
 #include "engine/state/state.h"
 
 struct shelf_figures {
-    int64_t shipped, on_hand;
+    int64_t shipped, to_restock, on_hand;
     uint64_t stock_version;
     int64_t moved_ms;
 };
 
 /* All 0 in older formats. A kit has what its scarcest part allows, and the last move of any part. */
 struct shelf_figures shelf_figures_of(const struct engine *e, uint32_t sku);
+
+/* Whether the shop records shipments, which it does from its first one on. Only then does a unit that is not marked as shipped
+ * prove anything. Always false before format 10. */
+bool shipments_are_recorded(const struct engine *e);
 
 /* Does nothing in older formats. */
 void shelf_note_move(struct engine *e, uint32_t sku);

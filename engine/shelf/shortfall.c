@@ -3,16 +3,18 @@
 
 #include <sys/param.h>
 
+#include "engine/orders/demand.h"
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
+#include "engine/sales/stock.h"
 #include "engine/state/derived.h"
 
 /* Returns the units that a part of an ordered SKU lacks. */
-typedef int64_t (*lacking_fn)(const struct engine *e, uint32_t sale, uint32_t sku,
+typedef int64_t (*lacking_fn)(const struct engine *e, void *context, uint32_t sku,
                               struct stock_part part);
 
 /* Two order lines can share a part, and each lacking unit counts only for the first. */
-static void count_incomplete(const struct engine *e, uint32_t sale, lacking_fn lacking,
+static void count_incomplete(const struct engine *e, lacking_fn lacking, void *context,
                              const struct order_line *lines, const uint32_t *units, uint32_t count,
                              uint32_t *incomplete)
 {
@@ -20,7 +22,7 @@ static void count_incomplete(const struct engine *e, uint32_t sale, lacking_fn l
         int64_t most = 0;
         for (uint32_t k = 0; k < sku_parts_count(e, lines[i].sku); k++) {
             const struct stock_part p = sku_part(e, lines[i].sku, k);
-            int64_t left = lacking(e, sale, lines[i].sku, p);
+            int64_t left = lacking(e, context, lines[i].sku, p);
             for (uint32_t earlier = 0; earlier < i && left > 0; earlier++) {
                 left -=
                     (int64_t)incomplete[earlier] * sku_part_quantity(e, lines[earlier].sku, p.sku);
@@ -33,24 +35,28 @@ static void count_incomplete(const struct engine *e, uint32_t sale, lacking_fn l
     }
 }
 
-static int64_t count_missing(const struct engine *e, uint32_t sale, uint32_t sku,
-                             struct stock_part part)
+/* demand: of all units that the order gives back. */
+static int64_t count_absent(const struct engine *e, void *demand, uint32_t, struct stock_part part)
 {
-    (void)sale;
-    (void)sku;
-    return sku_more_at(e, part.sku)->missing;
+    return stock_count_absent(e, part.sku, demand_item(demand, part.sku)->held);
 }
 
 void order_units_missing(const struct engine *e, const struct order_line *lines,
                          const uint32_t *units, uint32_t count, uint32_t *missing)
 {
-    count_incomplete(e, 0, count_missing, lines, units, count, missing);
+    struct demand d;
+    d.count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        demand_hold(e, &d, (struct order_line){lines[i].sku, units[i], 0});
+    }
+    count_incomplete(e, count_absent, &d, lines, units, count, missing);
 }
 
 /* Shipped units are part of both `sold` and `received`, so they cancel out. */
-static int64_t count_uncovered(const struct engine *e, uint32_t sale, uint32_t sku,
+static int64_t count_uncovered(const struct engine *e, void *sale_slot, uint32_t sku,
                                struct stock_part part)
 {
+    uint32_t sale = *(const uint32_t *)sale_slot;
     int64_t lacking = sku_at(e, part.sku)->sold - sku_at(e, part.sku)->received;
     if (lacking <= 0) {
         return 0;
@@ -76,7 +82,8 @@ int64_t order_units_uncovered(const struct engine *e, uint32_t slot)
         CHECK(units[i] <= lines[i].quantity);
         units[i] = lines[i].quantity - units[i];
     }
-    count_incomplete(e, order_sale(e, slot), count_uncovered, lines, units, count, uncovered);
+    uint32_t sale = order_sale(e, slot);
+    count_incomplete(e, count_uncovered, &sale, lines, units, count, uncovered);
     int64_t total = 0;
     for (uint32_t i = 0; i < count; i++) {
         total += uncovered[i];

@@ -4,8 +4,8 @@
 
 #include "engine/orders/order.h"
 
-/* For each order line, how many of its `units` are missing from the stock. Writing them off removes nothing that could come
- * back. */
+/* For each order line, how many of its `units` are absent from the stock (stock_count_absent). Writing them off removes nothing
+ * that could come back. */
 void order_units_missing(const struct engine *e, const struct order_line *lines,
                          const uint32_t *units, uint32_t count, uint32_t *missing);
 

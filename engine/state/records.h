@@ -145,6 +145,11 @@ struct sku_shelf {
 };
 _Static_assert(sizeof(struct sku_shelf) == 72, "no padding");
 
+/* In the slot of a SKU's record: see shelf/to_restock.h. Since format 10. */
+struct sku_to_restock {
+    int64_t units;
+};
+
 /* The last times that units were added to a SKU, the oldest first: see leftover.c. Since format 7. */
 #define ADDITIONS_MAX 8
 

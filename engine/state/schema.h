@@ -86,7 +86,8 @@
     SLAB(64, LONG_REFUND,   long_refund,   1, LONG_REFUNDS_MAX + 1, link, 8) \
     SIDE(65, SKU_SHELF,     sku_shelf,      8, SKU, 9) \
     SIDE(66, ORDER_SHELF,   order_shelf,   64, ORDER, 9) \
-    SIDE(67, LINES_SHELF,   lines_shelf,   64, LINES, 9)
+    SIDE(67, LINES_SHELF,   lines_shelf,   64, LINES, 9) \
+    SIDE(68, SKU_TO_RESTOCK, sku_to_restock, 64, SKU, 10)
 /* clang-format on */
 
 #define KEPT_ID(id, NAME, record, per_block, records, format)       TABLE_##NAME = (id),

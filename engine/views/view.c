@@ -39,6 +39,7 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
         .withheld = withheld_units(e, slot),
         .departed = sku_shelf_at(e, slot)->departed,
         .shipped = shelf.shipped,
+        .to_restock = shelf.to_restock,
         .on_hand = shelf.on_hand,
         .stock_version = shelf.stock_version,
         .moved_ms = shelf.moved_ms,

@@ -59,6 +59,7 @@ static const struct record_field sku[] = {
     {SKU("moved_at", moved_ms, SHOW_TIME), .is_known = has_shelf},
     {SKU(NULL, has_moved, SHOW_PLAIN)},
     {SKU("floor", floor, SHOW_FILLED)},
+    {SKU("to_restock", to_restock, SHOW_FILLED)},
 };
 ROWS(record_sku, holdfast__sku__descriptor, sku);
 

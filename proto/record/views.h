@@ -17,8 +17,9 @@ struct sku_view {
     int64_t missing;  /* units that orders hold, and that were written off */
     int64_t withheld; /* for orders that a restore has lost; not part of received */
     int64_t departed; /* likewise, but they have left the shelf */
-    /* Since format 9, and 0 before: on_hand = received + withheld - shipped */
+    /* Since format 9, and 0 before: on_hand = received + withheld + to_restock - shipped */
     int64_t shipped, on_hand;
+    int64_t to_restock;         /* left on the shelf by the platform's refunds; since format 10 */
     uint64_t stock_version;     /* changes whenever the shelf moves; 0: the format has no shelf */
     int64_t moved_ms;           /* when that was */
     bool has_moved;             /* apart from what counts as a move of all shelves */

@@ -152,6 +152,7 @@ static bool sku_field(const struct scenario *s, char *const *of, const char *nam
         {"received", v.received},
         {"missing", v.missing},
         {"withheld", v.withheld},
+        {"to_restock", v.to_restock},
         {"shipped", v.shipped},
         {"on_hand", v.on_hand},
         {"stock_version", (int64_t)v.stock_version},

@@ -4,7 +4,7 @@ scenario = executable('scenario', 'scenario.c', 'expect.c', link_with: scenario_
   dependencies: [engine_dep, engine_test_dep])
 foreach name : ['stock', 'sale', 'eligibility', 'invitation', 'order', 'precedence', 'settle', 'refund', 'waiting', 'replace', 'extend', 'reference', 'free', 'late_payment',
                 'expiry', 'idempotency', 'retention', 'lease', 'denial', 'backlog', 'kept_events', 'capacity', 'catalogue', 'catalogue_room',
-                'restore_carts', 'hold', 'withheld', 'accepted_loss', 'shelf', 'shipment', 'ambiguous_units', 'floor',
+                'restore_carts', 'hold', 'withheld', 'accepted_loss', 'shelf', 'shipment', 'ambiguous_units', 'to_restock', 'floor',
                 'format', 'payment', 'payment_refund', 'payment_part', 'payment_regain', 'payment_review', 'recall', 'recall_changed_row', 'sale_changes', 'lapse', 'rehearsal', 'stock_changes', 'stock_count', 'stock_missing', 'stock_events', 'database', 'line', 'claims', 'precondition', 'limits',
                 'accept_late', 'retention_closing', 'tighten', 'manual_payments', 'manual_refunds',
                 'extras', 'extras_checkout', 'payment_pending', 'payment_old', 'exchange', 'exchange_recall', 'recall_room', 'dispute', 'parts', 'line_hold',

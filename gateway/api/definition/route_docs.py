@@ -270,7 +270,7 @@ ORDERS = {
         - [After a refund without units](payment-rules.md#after-a-refund-without-units) that was not marked as
           [`goodwill`](../guides/refunds.md#goodwill), a refund of some units must state `amount`.
         - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
-          and `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
+          and `received`. Units that are `missing` or have not arrived do not reduce `received`.
         - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a
           part of a partly shipped order line must state `shipped`: `true` for a return or a lost parcel, and `false` for a
           cancellation. Otherwise it is refused with [`AMBIGUOUS_REQUEST`](problems.md#ambiguous-request).

@@ -46,10 +46,13 @@ SKU: Fields = {
     "withheld": field(INT, "the units that a restore has taken off sale for lost orders, which are not part of `received`; "
                            "absent if there are none"),
     "shipped!": field(INT, "the sold units that have left the shelf"),
-    "on_hand!": field(INT, "the units on the shelf: received + withheld - shipped. It can be negative until the next count"),
+    "on_hand!": field(INT, "the units on the shelf: received + withheld + to_restock - shipped. It can be negative until the "
+                           "next count"),
     "stock_version!": field(INT, "changes whenever the shelf moves, but not when buyers order or pay"),
     "moved_at!": field(TIME, "when `stock_version` last changed"),
     "floor": field(INT, "carts cannot take `available` below this number; absent if it is 0"),
+    "to_restock": field(INT, "the unshipped units of orders that were refunded at the payment platform. They are on hand, but "
+                            "off sale until you restock or count them; absent if there are none"),
 }
 COUNT: Fields = {
     "on_hand": field(UNITS, "the units on the shelf, including those of unshipped orders; it replaces the SKU's `on_hand`"),

@@ -118,6 +118,7 @@ void skus_put(struct exchange *x)
     json_read_over(&f, "oversell_allowance");
     json_read_over(&f, "shipped");
     json_read_over(&f, "on_hand");
+    json_read_over(&f, "to_restock");
     json_read_over(&f, "stock_version");
     json_read_over(&f, "moved_at");
     if (body_is_good(x, &f)) {

@@ -280,6 +280,33 @@ def test_the_first_shipments_and_a_floor_are_lost() -> None:
         shop.audit()
 
 
+def test_units_that_wait_for_a_restock() -> None:
+    with open_shop() as shop:
+        shop.cluster.raise_format()
+        shop.ctl("order", "ship", shop.sell(mug=1))
+        for sku in "cup", "pen", "cap":
+            shop.ctl("sku", "put", sku, "--floor", -5)
+        for sku in "cup", "pen":
+            shop.ctl("sku", "adjust", sku, "+5")
+        orders = {sku: shop.sell(**{sku: 2}) for sku in ("mug", "hat", "cup", "pen", "cap")}
+        for sku in "mug", "hat":
+            report_refunded(shop, orders[sku], 200)
+        shop.save()
+        for sku in "cup", "pen", "cap":
+            report_refunded(shop, orders[sku], 200)
+        for sku in "mug", "pen":
+            shop.ctl("order", "refund", orders[sku], "--line", f"{sku}=2", "--amount", 0, "--restock")
+        hats = shop.figures("hat", "on_hand")[0]
+        shop.cluster.ctl("sku", "import", "-", "--counted-at", "now", stdin=f"sku,on hand\nhat,{hats}\n")
+        shelves = read_shelves(shop)
+        assert [shelves[sku][:2] for sku in ("hat", "cup", "pen", "cap")] == [(hats, hats), (5, 3), (5, 5), (0, 0)], shelves
+        assert shop.figures("cup", "to_restock") == (2,)
+        shop.audit()
+
+        shop.apply(restore(shop))
+        finish(shop, shelves)
+
+
 if __name__ == "__main__":
     require_postgres()
     harness.run_tests(globals())

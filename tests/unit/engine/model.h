@@ -52,7 +52,7 @@ struct model_sku {
     uint32_t allowance;
     int64_t available, reserved; /* when it was looked at last: model_watch_stock */
     int64_t missing, low_units;
-    int64_t withheld, departed, floor;
+    int64_t withheld, departed, floor, to_restock;
     int64_t imported; /* shipped units of orders that have left memory, known only as a sum */
     struct model_move last_move;
     uint64_t counted; /* the event of the last count of the units on hand */
@@ -395,7 +395,7 @@ struct model_figures {
 };
 struct model_figures model_figures(const struct model *m, int sku);
 struct model_shelf {
-    int64_t shipped, on_hand;
+    int64_t shipped, to_restock, on_hand;
     struct model_move last_move;
 };
 struct model_shelf model_shelf(const struct model *m, int sku);

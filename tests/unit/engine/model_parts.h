@@ -96,6 +96,8 @@ enum result model_check_meaning(struct model *m, const struct command *c,
 struct model_event *model_change_shipped(struct model *m, int order, const uint32_t *units,
                                          int sign, enum shipment_cause cause,
                                          const struct command *c);
+/* At most so many units of the part no longer wait for a restock. */
+void model_end_to_restock(struct model *m, int part, int64_t units);
 /* Whether an import has counted units of this order, which has left memory, as shipped. */
 bool model_was_imported(const struct model *m, const struct model_order *o);
 /* The first of the suspect orders in memory without which that would not be so; -1: they do not have enough units. */

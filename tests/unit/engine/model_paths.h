@@ -11,6 +11,9 @@
     X(SHIPPED_AGAIN, "shipped: dispute won")                                                       \
     X(SHIPPED_KEPT, "shipped: kept in an exchange")                                                \
     X(SHIPPED_GIFT_CANCELLED, "shipped: gift cancelled")                                           \
+    X(TO_RESTOCK, "to restock: by the platform")                                                   \
+    X(TO_RESTOCK_ENDED, "to restock: back in stock")                                               \
+    X(BACKORDER_FREED, "refund: backorder freed")                                                  \
     X(COUNT_OUTDATED, "count: outdated")                                                           \
     X(COUNT_LEAVES_MISSING, "count: units missing")                                                \
     X(COUNTED_TAKEN_BACK, "count: units taken back")                                               \

@@ -1,4 +1,6 @@
 /* Refunds of orders. */
+#include <sys/param.h>
+
 #include "base/check.h"
 #include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
@@ -27,6 +29,18 @@ static enum result refund_lines(struct model *m, const struct command *c,
     return RESULT_OK;
 }
 
+/* Of so many unshipped units, those that are missing or have not arrived. available: while their order has them. */
+static int64_t units_absent(const struct model *m, int part, int64_t units, int64_t available)
+{
+    int64_t backordered = 0;
+    if (m->records_shipments) {
+        backordered = -available;
+    } else if (m->format >= 10) {
+        backordered = units - m->skus[part].received;
+    }
+    return MIN(units, MAX(m->skus[part].missing, backordered));
+}
+
 void model_consume(struct model *m, const struct command *c, const struct model_units *units,
                    uint64_t order, struct str by, struct str reason)
 {
@@ -35,7 +49,15 @@ void model_consume(struct model *m, const struct command *c, const struct model_
         struct model_sku *s = &m->skus[units->skus[i]];
         int64_t all = units->of[units->skus[i]];
         int64_t shipped = units->shipped[units->skus[i]]; /* These were not missing. */
-        gone[i] = all - shipped > s->missing ? all - s->missing : shipped;
+        int64_t absent = units_absent(m, units->skus[i], all - shipped,
+                                      model_available(m, units->skus[i]) - all);
+        gone[i] = all - absent;
+        m->reached[PATH_BACKORDER_FREED] += absent > s->missing;
+        if (m->records_shipments && str_equal(c->key, STR_LITERAL("platform")) &&
+            gone[i] > shipped) {
+            s->to_restock = MIN(s->to_restock + gone[i] - shipped, STOCK_MAX);
+            m->reached[PATH_TO_RESTOCK]++;
+        }
         m->reached[PATH_SHIPPED_WRITTEN_OFF] += shipped > 0 && s->missing > 0;
         model_move_shelf(m, units->skus[i]);
         s->received -= gone[i];
@@ -210,21 +232,37 @@ static struct model_units units_gone(const struct model *m, const struct model_o
     return gone;
 }
 
-/* Of so many units, those that lack a part. *counted: the missing parts that earlier order lines account for. */
+/* The absent parts among these unshipped units of each order line. were_given: the order has given them back already. */
+static struct model_units parts_absent(const struct model *m, const struct model_order *o,
+                                       const uint32_t *units, bool were_given)
+{
+    struct model_units parts = {0};
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        model_units_add(m, &parts, o->lines[i].sku, units[i]);
+    }
+    for (int i = 0; i < parts.count; i++) {
+        int part = parts.skus[i];
+        int64_t available = model_available(m, part) - (were_given ? parts.of[part] : 0);
+        parts.of[part] = units_absent(m, part, parts.of[part], available);
+    }
+    return parts;
+}
+
+/* Of so many units, those that lack a part. They use up the *absent parts. */
 static uint32_t units_missing(const struct model *m, int sku, uint32_t units,
-                              struct model_units *counted)
+                              struct model_units *absent)
 {
     int64_t lost = 0;
     for (int part = 0; part < m->skus_count; part++) {
         int64_t takes = m->skus[sku].takes[part];
-        int64_t missing = m->skus[part].missing - counted->of[part];
+        int64_t missing = absent->of[part];
         if (takes > 0 && lost * takes < missing) {
             lost = missing / takes + (missing % takes != 0);
         }
     }
     lost = lost < units ? lost : units;
     for (int part = 0; part < m->skus_count; part++) {
-        counted->of[part] += lost * m->skus[sku].takes[part];
+        absent->of[part] -= lost * m->skus[sku].takes[part];
     }
     return (uint32_t)lost;
 }
@@ -232,13 +270,13 @@ static uint32_t units_missing(const struct model *m, int sku, uint32_t units,
 void model_note_write_off(struct model *m, int order, const uint32_t *units, bool ends_order)
 {
     struct model_order *o = &m->orders[order];
-    struct model_units counted = {0};
+    struct model_units absent = parts_absent(m, o, units, true);
     for (uint32_t i = 0; m->format >= 6 && o->rehearsed && i < o->lines_count; i++) {
         if (ends_order) {
             o->ended_unstocked = o->ended_unstocked || units[i] > 0;
         } else {
             o->lines[i].written_off +=
-                units[i] - units_missing(m, o->lines[i].sku, units[i], &counted);
+                units[i] - units_missing(m, o->lines[i].sku, units[i], &absent);
         }
     }
 }
@@ -384,11 +422,14 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         return RESULT_ORDER_NOT_REFUNDABLE;
     }
     struct plan missing = {0};
-    struct model_units counted = {0};
+    uint32_t unshipped[ORDER_LINES_MAX];
+    for (uint32_t i = 0; i < holder->lines_count; i++) {
+        unshipped[i] = p.units[i] - p.shipped[i];
+    }
+    struct model_units absent = parts_absent(m, holder, unshipped, false);
     bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;
     for (uint32_t i = 0; splits && i < holder->lines_count; i++) {
-        missing.units[i] =
-            units_missing(m, holder->lines[i].sku, p.units[i] - p.shipped[i], &counted);
+        missing.units[i] = units_missing(m, holder->lines[i].sku, unshipped[i], &absent);
         p.units[i] -= missing.units[i];
     }
     int entries = m->format >= 2 ? units_gone(m, holder, &p, c).count : 0;
@@ -488,6 +529,18 @@ static void restore_stock(struct model *m, const struct model_order *o, struct m
     }
 }
 
+/* A count has already dealt with the units that waited for a restock before it. */
+static void end_to_restock(struct model *m, const struct model_order *o,
+                           const struct model_units *units)
+{
+    for (int i = 0; i < units->count; i++) {
+        int part = units->skus[i];
+        if (!model_was_counted(m, o, part)) {
+            model_end_to_restock(m, part, units->of[part] - units->shipped[part]);
+        }
+    }
+}
+
 static void regain(struct model *m, int order, int64_t amount, const struct command *c,
                    struct str by, struct str reason)
 {
@@ -499,6 +552,9 @@ static void regain(struct model *m, int order, int64_t amount, const struct comm
     }
     struct model_units units = units_restored(m, o);
     uint32_t shipped[ORDER_LINES_MAX] = {0};
+    if (c->kind != COMMAND_ORDER_REFUND) {
+        end_to_restock(m, o, &units);
+    }
     restore_stock(m, o, &units);
     o->refunded -= amount;
     struct refund_view refund = {.amount = -amount, .total_amount = o->refunded};
@@ -589,6 +645,12 @@ static enum result restock(struct model *m, int order, const struct command *c, 
             named.units[i] = held - holder->lines[i].shipped + named.shipped[i];
         }
     }
+    struct model_units restocked = {0};
+    for (uint32_t i = 0; i < holder->lines_count; i++) {
+        model_units_add_shipped(m, &restocked, holder->lines[i].sku, named.units[i],
+                                named.shipped[i]);
+    }
+    end_to_restock(m, holder, &restocked);
     named.whole = plan_units(&named) == model_order_units(holder);
     give_back(m, pair.units, &named, c);
     model_watch_stock(m);

@@ -25,7 +25,7 @@ static int64_t shipped_units(const struct model *m, int part)
 static int64_t units_on_hand(const struct model *m, int part)
 {
     int64_t withheld = m->awaits_withheld ? 0 : MAX(m->skus[part].withheld, 0);
-    return m->skus[part].received + withheld - shipped_units(m, part);
+    return m->skus[part].received + withheld + m->skus[part].to_restock - shipped_units(m, part);
 }
 
 struct model_shelf model_shelf(const struct model *m, int sku)
@@ -35,14 +35,18 @@ struct model_shelf model_shelf(const struct model *m, int sku)
     }
     const struct model_sku *s = &m->skus[sku];
     struct model_shelf shelf = {.on_hand = INT64_MAX, .last_move = m->all_moved};
+    int64_t in_stock = INT64_MAX;
     for (uint32_t i = 0; i < s->parts_count; i++) {
         int part = s->parts[i];
+        in_stock = MIN(
+            in_stock, model_makes(m, sku, part, units_on_hand(m, part) - m->skus[part].to_restock));
         shelf.on_hand = MIN(shelf.on_hand, model_makes(m, sku, part, units_on_hand(m, part)));
         shelf.last_move.index = MAX(shelf.last_move.index, m->skus[part].last_move.index);
         shelf.last_move.time = MAX(shelf.last_move.time, m->skus[part].last_move.time);
     }
-    shelf.shipped = s->has_parts ? MAX(model_figures(m, sku).received - shelf.on_hand, 0)
-                                 : shipped_units(m, sku);
+    shelf.to_restock = shelf.on_hand - in_stock;
+    shelf.shipped =
+        s->has_parts ? MAX(model_figures(m, sku).received - in_stock, 0) : shipped_units(m, sku);
     return shelf;
 }
 
@@ -392,12 +396,24 @@ enum result model_shipped_import(struct model *m, const struct command *c, struc
     return RESULT_OK;
 }
 
+/* ---- units that wait for a restock ---- */
+
+void model_end_to_restock(struct model *m, int part, int64_t units)
+{
+    units = MIN(units, m->skus[part].to_restock);
+    if (units > 0) {
+        m->skus[part].to_restock -= units;
+        model_move_shelf(m, part);
+        m->reached[PATH_TO_RESTOCK_ENDED]++;
+    }
+}
+
 /* ---- counts ---- */
 
 enum result model_count_on_hand(struct model *m, const struct command *c, int sku, struct reply *r)
 {
     struct model_sku *s = &m->skus[sku];
-    int64_t difference = c->stock_count.counted - units_on_hand(m, sku);
+    int64_t difference = c->stock_count.counted - units_on_hand(m, sku) + s->to_restock;
     if (m->awaits_withheld || !model_room_beside_margin(m, 1)) {
         return RESULT_BACKLOG_FULL;
     }
@@ -416,6 +432,7 @@ enum result model_count_on_hand(struct model *m, const struct command *c, int sk
         model_move_shelf(m, sku);
     }
     s->received += difference;
+    model_end_to_restock(m, sku, s->to_restock);
     s->counted = m->events_next;
     model_watch_stock(m);
     model_add_entry(m, c, sku, STOCK_COUNT, difference, c->stock_count.by, c->stock_count.reason);

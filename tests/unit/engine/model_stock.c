@@ -164,6 +164,9 @@ enum result model_stock_count(struct model *m, const struct command *c, struct r
     enum result result =
         change_stock(m, c, sku, STOCK_COUNT, delta, c->stock_count.by, c->stock_count.reason, r);
     r->amount = result == RESULT_OK ? delta : r->amount;
+    if (result == RESULT_OK && c->withheld_change == 0 && c->departed_change == 0) {
+        model_end_to_restock(m, sku, m->skus[sku].to_restock);
+    }
     return result;
 }
 

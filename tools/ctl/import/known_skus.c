@@ -64,6 +64,7 @@ enum ctl_exit known_skus_read(struct ctl *ctl, uint64_t target, uint64_t min_ind
                                      .withheld = withheld_of_sku(s),
                                      .shipped = s->shipped,
                                      .on_hand = s->on_hand,
+                                     .to_restock = s->to_restock,
                                      .moved_ms = s->moved_ms,
                                      .has_moved = s->has_moved,
                                      .version = s->version,

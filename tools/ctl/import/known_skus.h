@@ -17,7 +17,7 @@ struct known_sku {
     size_t parts_count;
     int64_t available, reserved, sold, received, missing;
     int64_t withheld; /* see withheld_of_sku */
-    int64_t shipped, on_hand, moved_ms;
+    int64_t shipped, on_hand, to_restock, moved_ms;
     bool has_moved; /* nodes of 0.7.0 do not report it */
     uint64_t version, stock_version;
     uint64_t index; /* of the log, that these figures reflect */

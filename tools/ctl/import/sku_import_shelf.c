@@ -4,8 +4,9 @@
  * count with the stock version of that reading, so the cluster refuses it if the SKU moves in between. Outdated rows are
  * skipped and listed.
  *
- * A row that equals the units on hand is not sent, so a nightly import does not add an entry to the history of every SKU. It is
- * not outdated either, because there is nothing to skip. An import can therefore be repeated, also after an interruption: each
+ * A row that equals the units on hand is not sent unless it finds units that wait for a restock, so a nightly import does not add an
+ * entry to the history of every SKU. It is not outdated either, because there is nothing to skip.
+ * An import can therefore be repeated, also after an interruption: each
  * row that was applied has moved its SKU, and is either equal or outdated from then on. */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -67,14 +68,14 @@ void import_plan_on_hand(struct import *m, struct stock_row *row, const struct k
     struct change c = {.row = row, .now = now, .put = now == NULL, .after = MAX(row->counted, 0)};
     if (now != NULL) {
         c.before = now->received;
-        c.after += now->received - now->on_hand;
+        c.after += now->received - (now->on_hand - now->to_restock);
         c.stock_version = now->stock_version;
         c.overtaken = now->moved_ms > m->counted_at_ms;
     }
     if (c.after > STOCK_MAX) {
         stock_row_fault(&m->file, row, "'%.*s' would have more than 1000000000000 units",
                         (int)row->sku.len, row->sku.ptr);
-    } else if (c.put || c.after != c.before) {
+    } else if (c.put || c.after != c.before || now->to_restock > 0) {
         m->changes[m->count++] = c;
     }
 }

@@ -3,6 +3,7 @@
  *
  * Two facts are in no sum, and each is repeated as a count that changes nothing. The withholding of an earlier restore's order may
  * have ended. And a SKU may have been counted, so that a won dispute must take its unshipped units from the stock.
+ * A count or a restock also ends the wait of units for a restock.
  *
  * The ledger does not tell the forms of a count apart. A lost count is taken for one of the units on hand if the shop reports
  * shipments. If that is wrong, a won dispute adds too few units, never too many. */
@@ -11,8 +12,9 @@
 #include "base/check.h"
 #include "tools/ctl/restore/losses.h"
 
-#define COUNTED_REASON "counted before a restore"
-#define WINDOW_COUNTS  256
+#define COUNTED_REASON   "counted before a restore"
+#define RESTOCKED_REASON "restocked before a restore"
+#define WINDOW_COUNTS    256
 
 /* ---- the end of a withholding ---- */
 
@@ -191,19 +193,60 @@ static enum ctl_exit prepare_count(struct losses *l, const char *id, const char 
         return rv;
     }
     const Holdfast__Sku *sku = response->skus->items[0];
-    if (sku->on_hand >= 0 &&
-        (l->has_shipments || sku->shipped > 0 || json_object_get(l->counted_first, id) != NULL)) {
+    /* The stock row has the units that the lost count found among those that waited for a restock. */
+    int64_t counted = sku->on_hand - sku->to_restock;
+    if (counted >= 0 && (l->has_shipments || sku->shipped > 0 || sku->to_restock > 0 ||
+                         json_object_get(l->counted_first, id) != NULL)) {
         struct command *c = losses_begin_command(l, out, step, id);
         c->kind = COMMAND_STOCK_COUNT;
         c->stock_count.sku = str_from(id);
         c->stock_count.reason = STR_LITERAL(COUNTED_REASON);
         c->stock_count.unshipped = -1;
-        c->stock_count.counted = sku->on_hand;
+        c->stock_count.counted = counted;
         c->stock_count.is_on_hand = true;
         c->stock_count.stock_version = sku->stock_version;
     }
     ctl_free(response);
     return CTL_OK;
+}
+
+/* The stock row has the units of a lost restock, so they would be on hand twice while they still wait for one. A count in the older
+ * form ends that wait for all units of the SKU, and does not keep a later restock from adding those of other orders. */
+static enum ctl_exit repeat_restock(struct losses *l, const char *id)
+{
+    Holdfast__Response *response;
+    enum ctl_exit rv = losses_find_sku(l->ctl, id, &response);
+    if (rv != CTL_OK || response == nullptr) {
+        return rv;
+    }
+    const Holdfast__Sku *sku = response->skus->items[0];
+    if (sku->to_restock > 0) {
+        struct losses_command count = {};
+        struct command *c = losses_begin_command(l, &count, "restocked", id);
+        c->kind = COMMAND_STOCK_COUNT;
+        c->if_version = command_if_stock(sku->version, sku->received);
+        c->stock_count.sku = str_from(id);
+        c->stock_count.reason = STR_LITERAL(RESTOCKED_REASON);
+        c->stock_count.counted = sku->received > 0 ? sku->received : 0;
+        c->stock_count.unshipped = -1;
+        rv = losses_submit_together(l, &count, 1);
+    }
+    ctl_free(response);
+    return rv;
+}
+
+static enum ctl_exit repeat_restocks(struct losses *l)
+{
+    enum ctl_exit rv = CTL_OK;
+    for (size_t i = 0; rv == CTL_OK && i < json_array_size(l->stock_changes); i++) {
+        const json_t *entry = json_array_get(l->stock_changes, i);
+        if (strcmp(losses_text(entry, "kind"), "refund") == 0 &&
+            losses_number(entry, "change") > 0 &&
+            strcmp(losses_text(entry, "by"), "platform") != 0) {
+            rv = repeat_restock(l, losses_text(entry, "sku"));
+        }
+    }
+    return rv;
 }
 
 enum ctl_exit losses_repeat_counts(struct losses *l, bool is_final)
@@ -226,5 +269,5 @@ enum ctl_exit losses_repeat_counts(struct losses *l, bool is_final)
     }
     json_decref(steps);
     free(counts);
-    return rv;
+    return rv == CTL_OK && is_final ? repeat_restocks(l) : rv;
 }

@@ -5,7 +5,7 @@
 
 #define SKU_COLUMNS                                                                                \
     "id=SKU, title, available, reserved, sold, received, version, missing, parts:list, "           \
-    "shipped, on_hand, stock_version, moved_at=MOVED, floor"
+    "shipped, on_hand, stock_version, moved_at=MOVED, floor, to_restock"
 #define MISSING_COLUMNS                                                                            \
     "order_id=ORDER, reference, sale_id=SALE, user_id=USER, status, created_at=CREATED, units, "   \
     "missing"
@@ -45,7 +45,7 @@ static const struct ctl_command rows[] = {
      "received + missing. For a SKU that is made of parts, they are what its scarcest part\n"
      "allows.\n"
      "\n"
-     "The units on hand are those that should be on the shelf: received + withheld - shipped.\n"
+     "The units on hand should be on the shelf: received + withheld + to restock - shipped.\n"
      "The stock version changes whenever the shelf moves.",
      "holdfastctl sku get phone-x\n"
      "holdfastctl sku get phone-x -o json\n",

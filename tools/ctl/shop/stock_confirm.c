@@ -83,7 +83,7 @@ static int64_t predict_change(const struct command *c, const Holdfast__Sku *sku)
                c->stock_count.stock_version != sku->stock_version) {
         return 0;
     } else if (c->stock_count.is_on_hand) {
-        return sku->n_parts == 0 ? c->stock_count.counted - sku->on_hand : 0;
+        return sku->n_parts == 0 ? c->stock_count.counted - (sku->on_hand - sku->to_restock) : 0;
     } else if (c->stock_count.unshipped <= sku->sold) {
         int64_t unshipped = c->stock_count.unshipped < 0 ? sku->sold : c->stock_count.unshipped;
         change = c->stock_count.counted - sku->available - sku->reserved - unshipped;

@@ -17,7 +17,10 @@ void compare_sku(struct run *r, int i)
     EXPECT(r, v.withheld == (m->awaits_withheld || s->withheld < 0 ? 0 : s->withheld), "withheld");
     EXPECT(r, v.departed == s->departed, "departed");
     struct model_shelf shelf = model_shelf(m, i);
-    EXPECT(r, v.shipped == shelf.shipped && v.on_hand == shelf.on_hand, "shelf");
+    EXPECT(r,
+           v.shipped == shelf.shipped && v.on_hand == shelf.on_hand &&
+               v.to_restock == shelf.to_restock,
+           "shelf");
     EXPECT(r, v.stock_version == shelf.last_move.index, "stock version");
     EXPECT(r, v.moved_ms == shelf.last_move.time && v.floor == s->floor, "shelf");
     EXPECT(r, v.has_moved == (s->last_move.index != 0), "shelf");
