@@ -15,6 +15,19 @@ export class HoldfastError extends Error {
     }
 }
 
+/** What a refund or an exchange has left open. Amounts are in minor units. */
+export type Ambiguity =
+    | { field: "restock" }
+    /** `line` counts from 1. */
+    | { field: "shipped", line: number }
+    /** `amount` was paid for the units. `unassigned_amount` was refunded earlier, belongs to no units and is not goodwill. */
+    | { field: "amount", amount: number, unassigned_amount: number, currency: string }
+
+/** Whether the request has two meanings. Nothing was changed. Repeat it with the field that `problem.field` names. */
+export function isAmbiguous(error: unknown): error is HoldfastError & { code: "AMBIGUOUS_REQUEST", problem: Ambiguity } {
+    return error instanceof HoldfastError && error.code === "AMBIGUOUS_REQUEST"
+}
+
 /** A write may or may not have been executed. If it has a key, repeat it with that key and never with a new one. */
 export class OutcomeUnknownError extends Error {
     override readonly name = "OutcomeUnknownError"

@@ -1,5 +1,5 @@
 export { Holdfast, type HoldfastOptions } from "./client.js"
-export { HoldfastError, OutcomeUnknownError } from "./errors.js"
+export { HoldfastError, isAmbiguous, OutcomeUnknownError, type Ambiguity } from "./errors.js"
 export { signUserToken, verifyOrderToken, type OrderToken } from "./tokens.js"
 export type { CallOptions, HoldfastEvent, OperationId, ResponseBody, Schemas } from "./types.js"
 export { verifyWebhook } from "./webhooks.js"

@@ -1,5 +1,5 @@
 // Checked by tsc and never run: what the types must allow and refuse.
-import type { CallOptions, Holdfast, HoldfastEvent, Schemas } from "../src/index.js"
+import { isAmbiguous, type CallOptions, type Holdfast, type HoldfastEvent, type Schemas } from "../src/index.js"
 
 const lines = [{ sku: "a", quantity: 1 }]
 
@@ -64,6 +64,14 @@ export async function readsTheShelf(holdfast: Holdfast): Promise<unknown[]> {
     // @ts-expect-error a shipment has no change
     const sums: number[] = moves.items.map(item => item.change)
     return [amounts, changes, sums]
+}
+
+export function readsAmbiguity(error: unknown): number | undefined {
+    if (!isAmbiguous(error)) return undefined
+    if (error.problem.field === "amount") return error.problem.amount - error.problem.unassigned_amount
+    // @ts-expect-error only the field amount comes with amounts
+    const amount: number = error.problem.amount
+    return error.problem.field === "shipped" ? error.problem.line : amount
 }
 
 export function narrows(event: HoldfastEvent): number | undefined {

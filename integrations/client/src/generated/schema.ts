@@ -1526,16 +1526,18 @@ export interface paths {
          *
          *     If you send both, the units are refunded for exactly that amount, which can be 0. Use this to keep a fee, to add tax, or
          *     to restock a unit whose money the payment platform has already returned. An order with a kept fee stays `paid` without
-         *     units. A later refund of the last unit without `amount` returns all remaining money, including kept fees.
+         *     units. A refund of the last unit without `amount` returns all remaining money except such fees.
          *
          *     - The order stays `paid` while part of it remains, and then becomes `refunded`. A refund of more than remains is refused
          *       with `REFUND_TOO_LARGE`.
-         *     - After a price cut, earlier refunds can lower the refund of `lines`. The response then has a `deduction`, and you can
-         *       prevent it by marking those refunds as `goodwill` (docs/guides/refunds.md).
-         *     - With `restock`, the units move from `sold` to `available`. Without it they are written off, which reduces `sold` and
-         *       `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
-         *     - A refund takes the unshipped units of an order line first. For a return or a lost parcel, send `"shipped": true`.
-         *       Refunding shipped units lowers `shipped`. Without `restock`, it changes neither `on_hand` nor `missing`.
+         *     - After a refund without units (docs/reference/payment-rules.md) that was not marked as
+         *       `goodwill` (docs/guides/refunds.md), a refund of some units must state `amount`.
+         *     - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
+         *       and `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
+         *     - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a
+         *       part of a partly shipped order line must state `shipped`: `true` for a return or a lost parcel, and `false` for a
+         *       cancellation. Otherwise it is refused with `AMBIGUOUS_REQUEST` (docs/reference/problems.md).
+         *     - Refunding shipped units lowers `shipped`. Writing them off changes neither `on_hand` nor `missing`.
          *     - You can restock a `refunded` order whose last refund wrote units off, as a full refund at the payment platform does.
          *       Send `lines` with `restock` and an `amount` of 0. The named units go back on sale, each at most once, and
          *       `restockable` in the order lines shows how many are left. Send this only for units that are really in your warehouse.
@@ -1572,8 +1574,9 @@ export interface paths {
          *     sets this field (docs/guides/exchanges.md) to `true` or `false` with
          *     `PATCH /v1/orders/{order}`. Responses omit it while it is false. A shipment (docs/reference/routes.md) sets it too.
          *
-         *     An exchange gives back the unshipped units of an order line first, or its shipped ones with `"shipped": true`. Shipped
-         *     units that stay in the new order stay shipped. A user cannot give back shipped units.
+         *     An exchange that gives back shipped units must state `restock`, and one that gives back a part of a partly shipped order
+         *     line must state `shipped`. Otherwise it is refused with `AMBIGUOUS_REQUEST` (docs/reference/problems.md). Shipped
+         *     units that stay in the new order stay shipped. A user gives back only unshipped units, and needs neither field.
          */
         post: operations["exchangeOrder"];
         delete?: never;
@@ -4048,9 +4051,9 @@ export interface components {
             user_id?: components["schemas"]["UserName"];
             /** @description accepts units that cost more than those of a paid order, without a charge; default: false */
             waive_difference?: boolean;
-            /** @description the returned units of a paid order go back on sale; with `false`, they leave the stock; default: true */
+            /** @description `true` puts the units that a paid order gives back on sale again, and `false` writes them off. It is required for shipped units, and otherwise `true` by default */
             restock?: boolean;
-            /** @description takes the shipped units of each order line first, instead of the unshipped ones; default: false */
+            /** @description `true` takes the shipped units of each order line first, and `false` the unshipped ones. It is required for a part of an order line that has both */
             shipped?: boolean;
             /** @description confirms that the order is correct although PostgreSQL has lost data since it was placed; send it only after the problem ORDER_OUTDATED; default: false */
             accept_outdated?: boolean;
@@ -4085,7 +4088,7 @@ export interface components {
             deduction?: components["schemas"]["Deduction"];
         };
         OrderRefund: {
-            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. If you have already refunded a price cut, the amount can be lower. The units no longer count as sold or against the user's limits */
+            /** @description refunds these units at their price less their share of the discounts, up to the money that remains. The units no longer count as sold or against the user's limits */
             lines?: {
                 /** @description the SKU */
                 sku: components["schemas"]["Id"];
@@ -4100,11 +4103,11 @@ export interface components {
              * @description refunds this much money, in minor units. With `lines`, it replaces their price. Without `lines`, it must not be 0, and the units stay sold. Refunding all remaining money also refunds the units, unless you set `goodwill`
              */
             amount?: number;
-            /** @description puts the refunded units back on sale; with `amount`, it needs `lines`; default: false */
+            /** @description `true` puts the refunded units back on sale, and `false` writes them off. It is required for backorders, and for unshipped units in a shop that records shipments. Otherwise it is `false` by default. With `amount`, `true` needs `lines` */
             restock?: boolean;
-            /** @description takes the shipped units of each order line first, instead of the unshipped ones; default: false */
+            /** @description `true` takes the shipped units of each order line first, and `false` the unshipped ones. It is required for a part of an order line that has both */
             shipped?: boolean;
-            /** @description the refund is not deducted from a later return or exchange, as long as enough of the payment remains. It needs `amount`, and cannot have `lines`; default: false */
+            /** @description the refund pays for no units, so it does not affect a later return or exchange, as long as enough of the payment remains. It needs `amount`, and cannot have `lines`; default: false */
             goodwill?: boolean;
             /** @description confirms that the order is correct although PostgreSQL has lost data since it was placed; send it only after the problem ORDER_OUTDATED; default: false */
             accept_outdated?: boolean;
@@ -4196,7 +4199,7 @@ export interface components {
              * @description how much less is refunded than was paid, in minor units
              */
             amount: number;
-            /** @description `PRICE_CUT` if an earlier refund counts as a cut of the units' price, or `NO_MONEY_LEFT` if nothing remains of the payment */
+            /** @description `NO_MONEY_LEFT` if nothing remains of the payment, or `EARLIER_REFUND` if an exchange counts a refund without units against the old units */
             reason: string;
             /** @description an explanation for staff; its wording can change */
             detail: string;
@@ -7071,6 +7074,40 @@ export interface components {
              * @enum {string}
              */
             code: "REFUND_TOO_LARGE";
+        };
+        /** @description The request has two meanings */
+        ProblemAmbiguousRequest: Omit<components["schemas"]["Problem"], "code"> & {
+            /** @constant */
+            type?: "/problems/ambiguous-request";
+            /** @constant */
+            status?: 409;
+            /** @constant */
+            code?: "AMBIGUOUS_REQUEST";
+            /** @description what the request must state: `restock`, `shipped` or `amount` */
+            field?: string;
+            /**
+             * Format: int64
+             * @description the position of the first order line or offer at fault, counted from 1
+             */
+            line?: number;
+            /**
+             * Format: int64
+             * @description what was paid for the units
+             */
+            amount?: number;
+            /**
+             * Format: int64
+             * @description the refunded money that belongs to no units and is not goodwill
+             */
+            unassigned_amount?: number;
+            /** @description the currency of the order */
+            currency?: string;
+        } & {
+            /**
+             * @description discriminator enum property added by openapi-typescript
+             * @enum {string}
+             */
+            code: "AMBIGUOUS_REQUEST";
         };
         /** @description The order may be outdated */
         ProblemOrderOutdated: Omit<components["schemas"]["Problem"], "code"> & {

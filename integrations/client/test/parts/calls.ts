@@ -3,7 +3,7 @@ import { execFile } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { test } from "node:test"
 import { promisify } from "node:util"
-import { Holdfast, HoldfastError } from "../../src/index.js"
+import { Holdfast, HoldfastError, isAmbiguous } from "../../src/index.js"
 import { PRICE, type Cluster } from "../support/cluster.js"
 import { proxy } from "../support/http.js"
 
@@ -94,6 +94,19 @@ export function calls(cluster: Cluster): void {
         await assert.rejects(admin.call("shipOrder", { path: order }), { code: "NOT_ON_HAND" })
         const { items } = await admin.call("listOrders", { query: { sku: "ship", unshipped: true } })
         assert.deepEqual(items.map(item => [item.order_id, item.lines[0]?.shipped]), [[order_id, 1]])
+    })
+
+    test("an ambiguous refund names its missing field, and can be repeated with its key", async () => {
+        const { admin } = cluster
+        await cluster.ctl("cluster", "format", "raise", "--to", "10", "--yes")
+        const wish = await cluster.sale("ambiguous", 2)
+        const { order_id, amount } = await admin.placeOrder(wish("ann", 2))
+        const path = { order: order_id }, body = { lines: wish("").lines, restock: true }, idempotencyKey = "return-1"
+        await admin.call("payOrder", { path, body: { payment_id: "ambiguous", amount, currency: "EUR" } })
+        await admin.call("shipOrder", { path, body: { lines: body.lines } })
+        await assert.rejects(admin.call("refundOrder", { path, body, idempotencyKey }),
+            error => isAmbiguous(error) && error.problem.field === "shipped" && error.problem.line === 1)
+        assert.equal((await admin.call("refundOrder", { path, body: { ...body, shipped: true }, idempotencyKey })).refunded_now, PRICE)
     })
 
     test("a payment needs the right secret and an ID", async () => {
