@@ -8,7 +8,7 @@ import { Refusal } from "../staff/input.js"
 import { LEFTOVERS_PATH } from "../web/leftovers.js"
 import { Form, parseCount, type Values } from "./form.js"
 import { readSizes, sizeValues, TITLE_BYTES_MAX, UNITS_MAX, type Size } from "./sizes.js"
-import { localTime, parseLocalTime } from "./times.js"
+import { localTime, occurrenceField, occurrencesOf, parseLocalTime, toMinute } from "./times.js"
 
 /** For an existing drop, `sale` and `page` have only what the owner has changed. */
 export interface Definition {
@@ -32,6 +32,7 @@ const MINUTE_MS = 60_000
 const MINUTES_MAX = 365 * 24 * 60
 /** For an empty field. A draw often ends in the evening, and its winners must not have to pay at night. */
 const TURN_MINUTES = { draw: "1440", line: "240" }
+const TIME_FIELDS = ["opens_at", "closes_at", "draws_at"] as const
 const PAGE_FIELDS = ["description", "picture_url", "picture_text"] as const
 
 /** By ISO 4217, as in holdfast. Intl gives what is customary, which differs for dozens of currencies. */
@@ -40,25 +41,42 @@ export function decimalsOf(currency: string): number {
     return /BHD|IQD|JOD|KWD|LYD|OMR|TND/.test(currency) ? 3 : 2
 }
 
+function timeValues(drop: Drop): Values {
+    return Object.fromEntries(TIME_FIELDS.flatMap(name => [
+        [name, localTime(drop[name])],
+        [occurrenceField(name), drop[name] ? toMinute(drop[name]) : ""],
+    ]))
+}
+
+/** Whether the owner has changed a field. For a time that occurs twice, that includes the choice of the other occurrence. */
+export function differs(form: Form, before: Form, name: string): boolean {
+    if (form.lines(name) !== before.lines(name)) return true
+    const isRepeatedTime = TIME_FIELDS.some(field => field === name) && occurrencesOf(form.get(name)).length > 0
+    return isRepeatedTime && form.get(occurrenceField(name)) !== before.get(occurrenceField(name))
+}
+
 export function valuesOf(drop: Drop): Values {
     const minutes = (timeoutMs: number) => String(Math.ceil(timeoutMs / MINUTE_MS))
     return {
         title: drop.title, currency: drop.currency, allocation: drop.allocation, members: isForMembers(drop) ? "on" : "",
-        opens_at: localTime(drop.opens_at), closes_at: localTime(drop.closes_at), draws_at: localTime(drop.draws_at),
         limit: String(drop.units_per_user_max || ""), pay_minutes: minutes(drop.payment_timeout_ms),
         turn_minutes: minutes(drop.line_payment_timeout_ms || drop.payment_timeout_ms),
-        ...Object.fromEntries(PAGE_FIELDS.map(name => [name, drop.page[name] ?? ""])), ...sizeValues(drop),
+        ...Object.fromEntries(PAGE_FIELDS.map(name => [name, drop.page[name] ?? ""])), ...timeValues(drop), ...sizeValues(drop),
     }
 }
 
-function parseFutureTime(text: string): string {
-    const time = parseLocalTime(text)
+function timeIn(form: Form, name: string): string {
+    return parseLocalTime(form.get(name), form.get(occurrenceField(name)))
+}
+
+function futureTimeIn(form: Form, name: string): string {
+    const time = timeIn(form, name)
     if (Date.parse(time) <= Date.now()) throw new Refusal("This time has passed.")
     return time
 }
 
 /** What each field of the form sets. */
-const SETTINGS: Record<string, (text: string, drop: Drop | undefined) => Schemas["SalePatch"]> = {
+const SETTINGS: Record<string, (text: string, drop: Drop | undefined, form: Form) => Schemas["SalePatch"]> = {
     title: title => {
         if (!title) throw new Refusal("Enter a title.")
         return { title }
@@ -79,12 +97,12 @@ const SETTINGS: Record<string, (text: string, drop: Drop | undefined) => Schemas
         if (text) return { eligibility_required: true, eligibility_granted_by: "shop" }
         return { eligibility_required: false, eligibility_granted_by: null, open_to_all_at: null }
     },
-    opens_at: (text, drop) => {
+    opens_at: (text, drop, form) => {
         // A mistyped date must not open an announced drop.
-        if (drop && !drop.draft) return { opens_at: parseFutureTime(text) }
-        return { opens_at: parseLocalTime(text || localTime(Date.now())) }
+        if (drop && !drop.draft) return { opens_at: futureTimeIn(form, "opens_at") }
+        return { opens_at: text ? timeIn(form, "opens_at") : toMinute(Date.now()) }
     },
-    closes_at: text => ({ closes_at: parseFutureTime(text) }),
+    closes_at: (_text, _drop, form) => ({ closes_at: futureTimeIn(form, "closes_at") }),
     limit: (text, drop) => {
         const units = text ? parseCount(text, 1, UNITS_MAX) : 0
         if (mayHaveEntries(drop) && units > 0 && units < (drop?.units_per_user_max || Infinity)) {
@@ -105,7 +123,7 @@ function readTurns(form: Form, drop: Drop | undefined, isChanged: (name: string)
         sale.line_payment_timeout_ms = form.read("turn_minutes", text => parseCount(text || usual, 2, MINUTES_MAX) * MINUTE_MS)
     }
     if (allocation === "draw" && (isChanged("draws_at") || isChanged("allocation"))) {
-        sale.draws_at = form.read("draws_at", parseFutureTime)
+        sale.draws_at = form.read("draws_at", () => futureTimeIn(form, "draws_at"))
         // A later end could let people enter who already know the value.
         if (drop?.draw_source && !beaconOf(drop.draw_source)) {
             form.reject("draws_at", `Keep this time, because it belongs to the announced value: ${drop.draw_source}`)
@@ -118,13 +136,13 @@ function readTurns(form: Form, drop: Drop | undefined, isChanged: (name: string)
 /** Throws if the form has mistakes. Unchanged fields are left out, so they keep what the form cannot show, such as seconds. */
 export function readDefinition(form: Form, id: string, drop: Drop | undefined): Definition {
     const before = drop && new Form(valuesOf(drop))
-    const isChanged = (name: string) => form.lines(name) !== before?.lines(name)
+    const isChanged = (name: string) => !before || differs(form, before, name)
     const sale = readTurns(form, drop, isChanged)
     for (const [name, parse] of Object.entries(SETTINGS)) {
-        if (isChanged(name)) Object.assign(sale, form.read(name, text => parse(text, drop)))
+        if (isChanged(name)) Object.assign(sale, form.read(name, text => parse(text, drop, form)))
     }
     const { opens_at, closes_at, draws_at, currency = "" } = { ...drop, ...sale }
-    if (drop?.phase === "closed") form.read("closes_at", parseFutureTime)
+    if (drop?.phase === "closed") form.read("closes_at", () => futureTimeIn(form, "closes_at"))
     if (closes_at && opens_at && closes_at <= opens_at) form.reject("closes_at", "The drop must close after it opens.")
     if (closes_at && draws_at && closes_at <= draws_at) form.reject("draws_at", "Entries must end before the drop closes.")
     const drawMs = Date.parse(closes_at ?? "") - Date.parse(draws_at ?? "")

@@ -14,14 +14,14 @@ import { link, postForm, section, sendStaffPage, warning, type Visit } from "../
 import { decimalOf } from "../staff/orders.js"
 import { html, type Html } from "../web/html.js"
 import { makeChange, submit } from "./changes.js"
-import { ALLOCATIONS, decimalsOf, inherit, readDefinition, valuesOf, type Definition } from "./definition.js"
+import { ALLOCATIONS, decimalsOf, differs, inherit, readDefinition, valuesOf, type Definition } from "./definition.js"
 import { Form } from "./form.js"
 import { findLeftovers, hasLeftovers } from "./leftovers.js"
 import { pictureField, receivePicture } from "./picture-field.js"
 import { copyQuestions, priceQuestions } from "./questions.js"
 import { saveDrop } from "./save.js"
 import { articleChanges, sizeFields } from "./sizes.js"
-import { zoneNote } from "./times.js"
+import { occurrenceField, occurrencesOf, zoneNote } from "./times.js"
 
 const LABELS = {
     title: "Title", description: "Description", picture_url: "Picture", picture_text: "What the picture shows",
@@ -31,9 +31,15 @@ const LABELS = {
 const TURN_HINT = "Leave it empty to give a draw's winners a day, or buyers in a waiting line four hours. "
     + "Unpaid units go to the next person only until the drop closes."
 
+function occurrenceChoice(form: Form, name: keyof typeof LABELS): Html | false {
+    const buttons = occurrencesOf(form.get(name)).map(({ instant, label }) => form.choice(occurrenceField(name), label, "", instant))
+    return buttons.length > 0 && html`<fieldset aria-label="${LABELS[name]}: which of the two times">${buttons}</fieldset>`
+}
+
 function fields(visit: Visit, form: Form, drop: Drop | undefined): Html {
     const input = (name: keyof typeof LABELS, hint = "", attributes?: Html) => form.input(name, LABELS[name], hint, attributes)
-    const time = html`type="datetime-local"`
+    const time = (name: keyof typeof LABELS, hint = "") =>
+        html`${input(name, hint, html`type="datetime-local"`)}${occurrenceChoice(form, name)}`
     const number = html`inputmode="numeric"`
     return html`${form.hidden("nonce", "seen", "copy")}${form.confirmation()}
 ${section("Product", html`${input("title", drop?.orders_placed ? "Receipts show it too. Another product needs a new drop." : "")}
@@ -45,9 +51,9 @@ ${Object.entries(ALLOCATIONS).map(([value, { label, hint }]) => form.choice("all
 ${form.message("allocation")}</fieldset>${input("limit", "Leave it empty for no limit.", number)}
 ${form.choice("members", LABELS.members, form.get("copy") ? "The members' list is copied." : "You upload the list after saving.")}`)}
 ${section("Times", html`<small>${zoneNote()}</small>
-${input("opens_at", drop && !drop.draft ? "" : "Leave it empty to open when you publish.", time)}
-<div class="for-draw">${input("draws_at", "The draw follows about a minute later.", time)}</div>
-${input("closes_at", "", time)}${input("pay_minutes", "After that, the unit goes back on sale.", number)}
+${time("opens_at", drop && !drop.draft ? "" : "Leave it empty to open when you publish.")}
+<div class="for-draw">${time("draws_at", "The draw follows about a minute later.")}</div>
+${time("closes_at")}${input("pay_minutes", "After that, the unit goes back on sale.", number)}
 <div class="for-turns">${input("turn_minutes", TURN_HINT, number)}</div>`)}`
 }
 
@@ -125,7 +131,7 @@ function differences(form: Form, drop: Drop | undefined, { sizes }: Definition):
     const currency = form.get("currency").toUpperCase()
     const unused = { first_come: ["turn_minutes", "draws_at"], line: ["draws_at"] }[form.get("allocation")] ?? []
     if (drop && !form.get("opens_at") && Date.parse(drop.opens_at) <= Date.now()) unused.push("opens_at")
-    const settings = Object.entries(LABELS).filter(([name]) => form.lines(name) !== before.lines(name) && !unused.includes(name))
+    const settings = Object.entries(LABELS).filter(([name]) => differs(form, before, name) && !unused.includes(name))
         .map(([name, label]) => {
             if (/^(description|picture)/.test(name)) return `${label}: changed`
             if (name === "turn_minutes" && !form.get(name)) return `${label}: default`

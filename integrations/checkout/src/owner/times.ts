@@ -20,10 +20,45 @@ export function localTime(time: string | number | undefined): string {
     return zoned.toPlainDateTime().toString({ smallestUnit: "minute" })
 }
 
-/** Where the clocks go back, an hour occurs twice, and this is the first. */
-export function parseLocalTime(text: string): string {
-    const time = /^2\d{3}-\d\d-\d\dT\d\d:\d\d$/.test(text) ? Date.parse(text) : NaN
-    if (Number.isNaN(time)) throw new Refusal("Enter a date and a time.")
+/** One of the two moments that a local time stands for when the clocks go back. */
+export interface Occurrence {
+    instant: string
+    label: string
+}
+
+function isLocalTime(text: string): boolean {
+    return /^2\d{3}-\d\d-\d\dT\d\d:\d\d$/.test(text) && !Number.isNaN(Date.parse(text))
+}
+
+/** There are none unless the time occurs twice. */
+export function occurrencesOf(text: string): Occurrence[] {
+    if (!isLocalTime(text) || localTime(Date.parse(text)) !== text) return []
+    const inZone = (disambiguation: "earlier" | "later") =>
+        Temporal.PlainDateTime.from(text).toZonedDateTime(Temporal.Now.timeZoneId(), { disambiguation })
+    const [first, second] = [inZone("earlier"), inZone("later")]
+    if (first.equals(second)) return []
+    return [first, second].map(time => ({
+        instant: new Date(time.epochMilliseconds).toISOString(),
+        label: `${text.slice(-5)} ${time === first ? "before" : "after"} the clocks go back (UTC${time.offset})`,
+    }))
+}
+
+/** The name of the field in which the owner chooses an occurrence of the time in the field `name`. */
+export function occurrenceField(name: string): string {
+    return `${name}_occurrence`
+}
+
+export function toMinute(time: string | number): string {
+    return new Date(new Date(time).setUTCSeconds(0, 0)).toISOString()
+}
+
+/** `chosen` is the instant of an occurrence. It matters only if the time occurs twice. */
+export function parseLocalTime(text: string, chosen: string): string {
+    if (!isLocalTime(text)) throw new Refusal("Enter a date and a time.")
+    const time = Date.parse(text)
     if (localTime(time) !== text) throw new Refusal("This time does not exist. The clocks may go forward on that day.")
-    return new Date(time).toISOString()
+    const occurrences = occurrencesOf(text)
+    if (occurrences.length === 0) return new Date(time).toISOString()
+    if (occurrences.some(({ instant }) => instant === chosen)) return chosen
+    throw new Refusal("This time occurs twice, because the clocks go back. Choose which one you mean.")
 }
