@@ -142,6 +142,7 @@ function schemaIn(folder: string) {
             key_file: secrets(/^[sr]k_\S+$/, "a secret key (sk_…) or a restricted key (rk_…)"),
             webhook_secret_file: webhookSecrets,
             api_url: origin.optional(),
+            test_payments_take_stock: z.boolean().default(false),
             requests_per_second: z.int().positive().optional(),
             tax: z.enum(["none", "included", "added"]).default("none"),
             promotion_codes: z.boolean().default(false),

@@ -62,6 +62,11 @@ export class Service {
         return /^[sr]k_live_/.test(this.config.stripe.key_file.newest)
     }
 
+    /** Anybody can pay with Stripe's test cards, so they must not take real stock. */
+    acceptsPaymentsFor({ rehearsal }: { rehearsal?: boolean }): boolean {
+        return this.live || rehearsal === true || this.config.stripe.test_payments_take_stock
+    }
+
     /** The administration listener, for the owner's page. */
     get manager(): Holdfast {
         const { admin_url, manager_key_file } = this.config.holdfast

@@ -190,8 +190,12 @@ export async function useControl(visit: Visit, id: string, form: Form): Promise<
     return `${dropPath(sale_id)}?done=${name}`
 }
 
-async function assertPublishable({ db }: Service, drop: Drop): Promise<void> {
-    const saves = await savesOf(db, drop.id)
+async function assertPublishable(service: Service, drop: Drop): Promise<void> {
+    if (!service.acceptsPaymentsFor(drop)) {
+        throw new Refusal("The drop was not published, because Stripe is in test mode and test cards would take real stock. "
+            + 'To try it, choose "Rehearse". To sell, ask your administrator to switch to the live key.', 409)
+    }
+    const saves = await savesOf(service.db, drop.id)
     if (saves[0]?.confirmed === false) {
         const isHalfMoved = mayShareStock(drop) && saves[0].description.startsWith("Created")
             && saves.every(save => !save.confirmed)

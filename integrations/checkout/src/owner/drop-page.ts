@@ -38,9 +38,11 @@ const counting = new Admission<Figures>(4000)
 function warnings({ service }: Visit, drop: Drop, members: number): Html[] {
     const turnsFrom = Math.max(Date.now(), Date.parse(drop.opens_at), Date.parse(drop.draws_at ?? drop.opens_at))
     const turnMs = drop.line_payment_timeout_ms || drop.payment_timeout_ms
+    const takesPayments = service.acceptsPaymentsFor(drop)
     return [
-        !service.live && "Stripe is in test mode, so payments are not real. Its test card is 4242 4242 4242 4242.",
-        !service.live && drop.draft && "If you publish now, test orders take real stock. Rehearse instead.",
+        !service.live && takesPayments && "Stripe is in test mode, so payments are not real. Its test card is 4242 4242 4242 4242.",
+        !takesPayments && drop.draft && "Stripe is in test mode, so you can rehearse this drop, but not publish it.",
+        !takesPayments && !drop.draft && "Nobody can pay, because Stripe is in test mode. Ask your administrator for the live key.",
         service.live && drop.rehearsal && "Payments are real, even in a rehearsal. Ending it refunds them.",
         isForMembers(drop) && members === 0 && "The drop is for members, but it has no members' list yet.",
         drop.offers.some(offer => offer.unit_price === 0) && "A size is free of charge.",

@@ -147,6 +147,10 @@ async function serveWait(service: Service, db: Queryable, wait: Wait): Promise<v
     const [order, sale] = await Promise.all([service.order(wait.order_id), service.sales.get(wait.sale_id)])
     const buyer = order && await findBuyer(db, order.user_id)
     if (!order || !isPayable(order) || !sale || !buyer) return
+    if (!service.acceptsPaymentsFor(order)) {
+        throw new ConfigError("Stripe is in test mode, and the sale is not a rehearsal. Put the live key into stripe.key_file, or "
+            + "set stripe.test_payments_take_stock if this cluster has no real stock.")
+    }
     const session = await findUsable(service, db, order)
         ?? await create(service, db, sale, order, buyer, promisedDeadline(sale, order, wait))
     if (session.status !== "open") return

@@ -22,6 +22,7 @@ function settingsOf(url: string, gatewayUrl: string, serviceUrl: string): Settin
         listen: new URL(serviceUrl).host, front_page: true, holdfast: { url, api_url: gatewayUrl },
         owner: role, support: role, warehouse: role, accounting: role,
         stripe: {
+            test_payments_take_stock: true,
             countries: ["DE", "ES", "FR", "GB", "US"],
             delivery: [{ label: "Standard", amounts: free }, { label: "Express", amounts: { EUR: 490, GBP: 490, USD: 490 } }],
         },

@@ -1,14 +1,14 @@
 // A drop's form: what it asks before saving, which draft it belongs to, and its article numbers.
 import assert from "node:assert/strict"
 import { after, test } from "node:test"
-import { Shop, tokenIn } from "../support/index.js"
+import { Shop, STAFF, tokenIn } from "../support/index.js"
 import { confirmed, DROP, idOf, mistakesOf, NEW_DROP, OWNER, ownerSteps, pathOf } from "../support/owner.js"
 import { StaffMember, type StaffPage } from "../support/staff.js"
 
 const shop = await Shop.start({ serve: false })
 after(() => shop.stop())
 const role = { addresses: [OWNER] }
-shop.configure({ owner: role, support: role, warehouse: role, accounting: role })
+shop.configure({ owner: role, support: role, warehouse: role, accounting: role, time_zone: "Europe/Berlin" })
 await shop.service.start()
 const owner = await StaffMember.signIn(shop, OWNER)
 
@@ -162,10 +162,10 @@ test("article numbers reach copies, rehearsals and the files, and can be correct
     assert.deepEqual(mistakesOf(await fill(edit, { article0: "4,00638E+12", article1: "x".repeat(65) })), ["article0", "article1"])
     const withoutNumbers = Object.entries(await formAt(edit)).filter(([name]) => !name.startsWith("article"))
     assert.equal((await owner.open(edit, { ...Object.fromEntries(withoutNumbers), description: "Warm" })).status, 200)
-    const lastCells = async (path: string) => (await owner.download(path)).map(row => Object.entries(row).at(-1)).sort()
-    assert.deepEqual(await lastCells(`/warehouse/${id}.csv`), [["article_number", "0042"], ["article_number", "PK-M"]])
+    const cellsOf = async (path: string, column: string) => (await owner.download(path)).map(row => row[column]).sort()
+    assert.deepEqual(await cellsOf(`/warehouse/${id}.csv`, "article_number"), ["0042", "PK-M"])
     const numbers = (await shop.getOrder(order_id)).lines.map(line => line.sku === lines[0]!.sku ? "0042" : "PK-M")
-    assert.deepEqual(await lastCells(`/staff/accounting.csv?sale=${id}`), [["article_numbers", numbers.join(", ")]])
+    assert.deepEqual(await cellsOf(`/staff/accounting.csv?sale=${id}`, "article_numbers"), [numbers.join(", ")])
     await fill(edit, { article0: "" })
     assert.deepEqual(await Promise.all([id, copy, rehearsal].map(numbersOf)), [["", "PK-M"], ["0042", "PK-N"], ["0042", "PK-N"]])
     await press(id, "close")
@@ -181,4 +181,35 @@ test("staff can tell the product without a title in its IDs, and write amounts a
     assert.match((await owner.act(order, "refund-part", { amount: "$5" })).text, /The currency is EUR/)
     await owner.act(order, "refund-part", { amount: "1.299,00 €" })
     assert.equal((await shop.getOrder(order)).refunded_amount, 129_900)
+})
+
+test("a time that occurs twice is saved only with the owner's choice, which later edits keep", async () => {
+    const [first, second] = ["2099-10-25T00:30:00.000Z", "2099-10-25T01:30:00.000Z"]
+    const closingOf = async (id: string) => new Date((await saleOf(id)).closes_at).toISOString()
+    const asked = await fill(NEW_DROP, { ...DROP, closes_at: "2099-10-25T02:30" })
+    assert.deepEqual([mistakesOf(asked), asked.forms[1]!.closes_at_occurrence], [["closes_at"], undefined])
+    assert.match(asked.text, /02:30 before the clocks go back \(UTC\+02:00\) 02:30 after the clocks go back \(UTC\+01:00\)/)
+
+    const id = idOf(await owner.open(NEW_DROP, { ...asked.forms[1], closes_at_occurrence: second }))
+    await fill(editOf(id), { title: "Walker" })
+    assert.equal(await closingOf(id), second)
+    assert.deepEqual(mistakesOf(await fill(editOf(id), { closes_at: "2099-10-25T02:45" })), ["closes_at"])
+    await fill(editOf(id), { closes_at_occurrence: first })
+    assert.equal(await closingOf(id), first)
+})
+
+test("in Stripe's test mode, only a rehearsal can be published and paid", async () => {
+    const trial = await shop.sibling({ stripeKey: "sk_test_1", config: { owner: role } })
+    const tester = await StaffMember.signIn(trial, OWNER), steps = ownerSteps(() => tester)
+    const id = idOf(await steps.fill(NEW_DROP, DROP))
+    assertAsks(await steps.press(id, "publish"), /not published, because Stripe is in test mode/)
+    assert.equal((await saleOf(id)).draft, true)
+    assert.match((await steps.press(id, "rehearse")).text, /The rehearsal is open/)
+    await trial.reachCheckout(await trial.createSale({ rehearsal: true }))
+
+    const buyer = await trial.signIn(await trial.createSale())
+    await trial.order(buyer)
+    assert.equal((await trial.afterWaiting(await trial.payLink(buyer))).status, 503)
+    assert.match((await trial.mail.waitFor(STAFF, "staff")).text, /not a rehearsal/)
+    assert.deepEqual(trial.stripe.sessions.ofBuyer(buyer.email), [])
 })
