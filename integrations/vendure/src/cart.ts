@@ -21,9 +21,9 @@ export function dropLines(order: Order, reservation?: Schemas["Order"] | null): 
         line.quantity > 0 && ((line.productVariant.customFields as Flag).holdfast || isShared(line, reservation)))
 }
 
-export function quantityOf(order: Order, sku: string): number {
+export function quantityOf(order: Order, sku: string, count = (line: OrderLine): number => line.quantity): number {
     const lines = order.lines.filter(line => line.productVariant.sku === sku || variantSku(line.productVariantId) === sku)
-    return sum(lines.map(line => line.quantity))
+    return sum(lines.map(count))
 }
 
 /** Returns the sum of the payments in these states, and the sum of their settled refunds. */

@@ -19,6 +19,8 @@ import { HoldfastCart, HoldfastChange } from "./carts/tables.js"
 import { HoldfastWatchdog } from "./carts/watchdog.js"
 import { exemptWebhooks } from "./carts/webhooks.js"
 import { HoldfastCartWorker } from "./carts/worker.js"
+import { HoldfastClaim, SETTING } from "./claim.js"
+import { CLIENTS, type Clients, createClients } from "./clients.js"
 import { HoldfastGates } from "./gates.js"
 import { HoldfastLink } from "./link.js"
 import { HoldfastNotes } from "./notes.js"
@@ -30,16 +32,15 @@ import { HoldfastUnrecordedPayments } from "./unrecorded.js"
 
 export type { CartOptions, CartsOnlyOptions, HoldfastOptions }
 let options: Options
-let holdfast: Holdfast
-let warehouse: Holdfast | null
+let clients: Clients
 
 const CHANGES = [OrderStateTransitionEvent, OrderLineEvent, PaymentStateTransitionEvent, RefundStateTransitionEvent]
-const CALL_TIMEOUT_MS = 5000
 /** A run begins no new work after this time, so that a worker can stop soon. */
 const RUN_MS = 15_000
 
 /** Drops and carts share one task, because a count must not overlap with a confirmation. */
 async function synchronize(injector: Injector): Promise<void> {
+    if (!injector.get(HoldfastClaim).isOwner) return
     const endMs = Date.now() + RUN_MS
     for (let hadWork = true; hadWork && Date.now() < endMs;) {
         await injector.get(HoldfastSync).run(endMs)
@@ -54,13 +55,17 @@ async function synchronize(injector: Injector): Promise<void> {
     entities: () => options.carts ? [HoldfastLink, HoldfastCart, HoldfastChange] : [HoldfastLink],
     controllers: [HoldfastRoutes],
     providers: [
-        HoldfastGates, HoldfastNotes, HoldfastRepayments, HoldfastSync, HoldfastUnrecordedPayments,
+        HoldfastClaim, HoldfastGates, HoldfastNotes, HoldfastRepayments, HoldfastSync, HoldfastUnrecordedPayments,
         HoldfastCartEvents, HoldfastCartGates, HoldfastCartOrders, HoldfastCartWorker, HoldfastOutbox, HoldfastReservations,
         HoldfastStock, HoldfastSupport, HoldfastWatchdog,
         { provide: APP_INTERCEPTOR, useClass: HoldfastMutationInterceptor },
         { provide: OPTIONS, useFactory: () => options },
-        { provide: Holdfast, useFactory: () => holdfast },
-        { provide: WAREHOUSE, useFactory: () => warehouse },
+        { provide: CLIENTS, useFactory: () => clients },
+        { provide: Holdfast, inject: [HoldfastClaim], useFactory: (claim: HoldfastClaim) => claim.guard(clients.shop) },
+        {
+            provide: WAREHOUSE, inject: [HoldfastClaim],
+            useFactory: (claim: HoldfastClaim) => clients.warehouse && claim.guard(clients.warehouse),
+        },
     ],
     configuration: config => {
         let injector: Injector
@@ -68,6 +73,8 @@ async function synchronize(injector: Injector): Promise<void> {
             name: "holdfast", type: "boolean", defaultValue: false,
             label: [{ languageCode: LanguageCode.en, value: "Sold through holdfast" }],
         })
+        // Vendure deletes the entries of settings that nobody declares.
+        config.settingsStoreFields = { ...config.settingsStoreFields, [SETTING.namespace]: [{ name: SETTING.name, readonly: true }] }
         config.orderOptions.process.push({
             init: given => void (injector = given),
             onTransitionStart: async (_from, to, { ctx, order }) => {
@@ -100,9 +107,7 @@ export class HoldfastPlugin {
     static init(given: Options): typeof HoldfastPlugin {
         validateOptions(given)
         options = given
-        const { carts } = given
-        holdfast = new Holdfast({ url: given.apiUrl ?? given.url, token: given.key, timeoutMs: CALL_TIMEOUT_MS })
-        warehouse = carts ? new Holdfast({ url: carts.adminUrl, token: carts.warehouseKey, timeoutMs: CALL_TIMEOUT_MS }) : null
+        clients = createClients(given)
         return HoldfastPlugin
     }
 
@@ -138,8 +143,9 @@ export class HoldfastPlugin {
     /** The first comparison creates the SKUs. */
     async onApplicationBootstrap(): Promise<void> {
         checkScheduler(this.config.schedulerOptions)
+        if (options.carts) await this.modules.get(HoldfastSupport).checkAtStart()
+        await this.modules.get(HoldfastClaim).start()
         if (!options.carts) return
-        await this.modules.get(HoldfastSupport).checkAtStart()
         await this.modules.get(HoldfastOutbox).addComparison()
         this.modules.get(HoldfastWatchdog).start()
     }

@@ -3,15 +3,26 @@
 import type { Holdfast, Schemas } from "@holdfast/client"
 import type { Order } from "@vendure/core"
 import { money, paymentId, quantityOf } from "./cart.js"
+import { fulfilledQuantity } from "./carts/units.js"
+import type { Units } from "./carts/variants.js"
 
 type Sold = Schemas["Order"]
 
-/** The units that are cancelled in Vendure, and that holdfast still counts as sold or can put back on sale. */
-function cancelledLines(order: Order, sold: Sold): { sku: string, quantity: number }[] {
-    return sold.lines
-        .map(({ sku, quantity, refunded = 0, restockable = 0 }) =>
-            ({ sku, quantity: quantity - refunded + restockable - quantityOf(order, sku) }))
-        .filter(line => line.quantity > 0)
+/**
+ * The units that are cancelled in Vendure, and that holdfast still counts as sold or can put back on sale. The units that remain
+ * in the order count as the fulfilled ones, as they do in Vendure.
+ */
+function cancelledUnits(order: Order, sold: Sold): { unshipped: Units[], shipped: Units[] } {
+    const unshipped: Units[] = []
+    const shipped: Units[] = []
+    for (const { sku, quantity, refunded, restockable = 0 } of sold.lines) {
+        const held = quantity - refunded + restockable
+        const remaining = quantityOf(order, sku)
+        const fulfilled = Math.min(quantityOf(order, sku, line => fulfilledQuantity(order, line)), held)
+        if (held > Math.max(remaining, fulfilled)) unshipped.push({ sku, quantity: held - Math.max(remaining, fulfilled) })
+        if (fulfilled > remaining) shipped.push({ sku, quantity: fulfilled - remaining })
+    }
+    return { unshipped, shipped }
 }
 
 /** The money that has gone back in Vendure, and that holdfast does not have yet. */
@@ -33,12 +44,12 @@ export async function reportRefunds(holdfast: Holdfast, order: Order, reservatio
         sold = await read()
     }
 
-    const lines = cancelledLines(order, sold)
-    const restock = order.fulfillments!.every(fulfillment => fulfillment.state === "Cancelled")
-    if (lines.length > 0 && (sold.status === "paid" || restock)) {
-        await refund({ lines, restock, amount: 0, reason: "cancelled in Vendure" })
-    }
+    const { unshipped, shipped } = cancelledUnits(order, sold)
+    const cancellation = { amount: 0, reason: "cancelled in Vendure" }
+    if (unshipped.length > 0) await refund({ lines: unshipped, shipped: false, restock: true, ...cancellation })
+    if (shipped.length > 0 && sold.status === "paid") await refund({ lines: shipped, shipped: true, restock: false, ...cancellation })
     const amount = missingAmount(order, sold)
-    if (amount > 0) await refund({ amount, reason: "refunded in Vendure" })
+    // The last money takes the units with it. They stay off sale until staff cancel them in Vendure.
+    if (amount > 0) await refund({ amount, restock: false, reason: "refunded in Vendure" })
     return sold
 }

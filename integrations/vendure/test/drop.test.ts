@@ -384,6 +384,17 @@ test("cancellations and refunds reach holdfast once, even if answers are lost", 
     assert.equal(await available(drop), 1, "the shipped unit does not go back on sale")
 })
 
+test("of a partly shipped order, only the unit that never left goes back on sale", async () => {
+    const { drop, buyer } = await paidBuyer(2)
+    await ship(buyer)
+    await change(admin, `cancelOrder(input: {orderId: ${buyer.id}})`)
+    await synchronized(buyer.id)
+    const { sold, available } = await ctl("sku", "get", drop.sku)
+    assert.deepEqual({ sold, available }, { sold: 0, available: 1 })
+    await refund(buyer, 24490)
+    await buyer.reaches("Cancelled", "refunded")
+})
+
 test("a full refund without a cancellation ends the order, and its unit neither ships nor goes on sale", async () => {
     const { drop, buyer } = await paidBuyer()
     await refund(buyer, 12490)

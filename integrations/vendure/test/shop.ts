@@ -109,9 +109,9 @@ export function dropOptions() {
 let database: pg.Client | undefined
 
 /** Creates the database that `sql` then uses, and returns its URL. */
-export async function createDatabase(name = "vendure"): Promise<string> {
+export async function createDatabase(name = "vendure", template?: string): Promise<string> {
     await database?.end()
-    await cluster.createDatabase(name)
+    await cluster.createDatabase(name, template)
     database = new pg.Client(cluster.postgresUrl(name))
     await database.connect()
     return cluster.postgresUrl(name)

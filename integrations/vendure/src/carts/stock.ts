@@ -116,7 +116,7 @@ export class HoldfastStock {
     }
 
     /** Returns the problem of the first count that was refused. */
-    private async count(targets: Pick<Target, "variantId" | "sku" | "onHand">[]): Promise<Schemas["Problem"] | undefined> {
+    private async count(targets: Target[]): Promise<Schemas["Problem"] | undefined> {
         if (targets.length === 0) return
         const counts = targets.map(({ variantId, sku, onHand }) => ({
             key: randomUUID(), sku: variantSku(variantId), on_hand: onHand, stock_version: sku?.stock_version, reason: "stock in Vendure",
@@ -149,11 +149,5 @@ export class HoldfastStock {
             .addSelect(unitsOfOrders("'confirming'"), "confirming")
             .where("variant.id IN (:...ids)", { ids })
             .getRawMany<Variant>()
-    }
-
-    /** Throws a HoldfastError if the key or the listener does not allow counts. It changes nothing. */
-    async probe(): Promise<void> {
-        const problem = await this.count([{ variantId: "none", sku: undefined, onHand: 0 }])
-        if (problem && problem.code !== "NOT_FOUND") throw new HoldfastError(problem)
     }
 }

@@ -1,15 +1,17 @@
 // What carts need of the shop. The plug-in refuses to start without it, because the stock would otherwise be wrong.
-import { Holdfast, HoldfastError } from "@holdfast/client"
+import { randomUUID } from "node:crypto"
+import { HoldfastError } from "@holdfast/client"
 import { Inject, Injectable } from "@nestjs/common"
 import {
     DefaultOrderPlacedStrategy, DefaultStockAllocationStrategy, DefaultStockLocationStrategy, Logger,
     MultiChannelStockLocationStrategy, type RequestContext, type RuntimeVendureConfig, type SchedulerOptions, StockLocation,
     type StockLocationStrategy, TransactionalConnection,
 } from "@vendure/core"
+import { CLIENTS, type Clients } from "../clients.js"
 import { isRefusal } from "../errors.js"
 import { OPTIONS, type Options } from "../options.js"
-import { HoldfastStock } from "./stock.js"
 import { HoldfastCart, HoldfastChange } from "./tables.js"
+import { variantSku } from "./variants.js"
 
 const NO_ORDER = "0000000000000"
 
@@ -50,8 +52,7 @@ export function checkScheduler({ schedulerStrategy }: SchedulerOptions): void {
 @Injectable()
 export class HoldfastSupport {
     constructor(
-        @Inject(OPTIONS) private options: Options, private holdfast: Holdfast, private db: TransactionalConnection,
-        private stock: HoldfastStock,
+        @Inject(OPTIONS) private options: Options, @Inject(CLIENTS) private clients: Clients, private db: TransactionalConnection,
     ) {}
 
     async hasSeveralLocations(ctx?: RequestContext): Promise<boolean> {
@@ -65,10 +66,10 @@ export class HoldfastSupport {
         await Promise.all([
             this.ask("url and key", () => this.findKeyFault()),
             this.ask("carts.sale and key", async () => {
-                const { catalogue } = await this.holdfast.call("getSale", { path: { sale } })
+                const { catalogue } = await this.clients.shop.call("getSale", { path: { sale } })
                 return catalogue ? undefined : `${sale} is not a catalogue sale`
             }),
-            this.ask("carts.adminUrl and carts.warehouseKey", () => this.stock.probe().then(() => undefined)),
+            this.ask("carts.adminUrl and carts.warehouseKey", () => this.tryCount()),
         ])
     }
 
@@ -87,11 +88,18 @@ export class HoldfastSupport {
      */
     private async findKeyFault(): Promise<string | undefined> {
         try {
-            await this.holdfast.call("extendOrder", { path: { order: NO_ORDER }, body: { extend_ms: 1 } })
+            await this.clients.shop.call("extendOrder", { path: { order: NO_ORDER }, body: { extend_ms: 1 } })
         } catch (error) {
             if (!isRefusal(error, "NOT_FOUND")) throw error
             if (error.problem.subject !== "order") return "the key needs the role shop"
         }
+    }
+
+    /** Throws a HoldfastError if the key or the listener does not allow counts. It changes nothing. */
+    private async tryCount(): Promise<undefined> {
+        const counts = [{ key: randomUUID(), sku: variantSku("none"), on_hand: 0 }]
+        const problem = (await this.clients.warehouse!.call("countStocks", { body: { counts } })).results[0]?.problem
+        if (problem && problem.code !== "NOT_FOUND") throw new HoldfastError(problem)
     }
 
     /** Throws if holdfast's answer shows a fault of the setup. The shop also starts while holdfast is unavailable. */

@@ -8,6 +8,12 @@ import { subtract, type Units, unitsOf } from "./variants.js"
 
 type Sold = Schemas["Order"]
 
+/**
+ * Vendure keeps a fulfillment when units are cancelled, so the units that remain count as the fulfilled ones. It also returns every
+ * cancelled unit to its stock. Reservations have no prices, so there is no amount to state.
+ */
+const CANCELLATION = { shipped: false, restock: true }
+
 function target(sold: Sold): { path: { order: string }, headers: Record<string, string> } {
     return { path: { order: sold.order_id }, headers: { "If-Match": `"${sold.version}"` } }
 }
@@ -32,13 +38,14 @@ export async function followExchanges(holdfast: Holdfast, sold: Sold): Promise<S
 /** Returns the reservation as it is afterwards. If holdfast cannot add units to it, stock.ts takes them off sale instead. */
 export async function reportQuantities(holdfast: Holdfast, sold: Sold, lines: Units[]): Promise<Sold> {
     if (subtract(lines, heldUnits(sold)).length > 0) {
-        const exchanged = await holdfast.call("exchangeOrder", { ...target(sold), body: { lines } }).catch(
+        const exchanged = await holdfast.call("exchangeOrder", { ...target(sold), body: { lines, ...CANCELLATION } }).catch(
             ignore("SOLD_OUT", "NOT_FOUND", "INVALID_REQUEST", "ORDER_NOT_EXCHANGEABLE", "DENYLISTED"))
         if (exchanged) return readReservation(holdfast, exchanged.order_id)
     }
     const cancelled = subtract(heldUnits(sold), lines)
     if (cancelled.length === 0) return sold
-    await holdfast.call("refundOrder", { ...target(sold), body: { lines: cancelled, restock: true, reason: "cancelled in Vendure" } })
+    const body = { lines: cancelled, ...CANCELLATION, reason: "cancelled in Vendure" }
+    await holdfast.call("refundOrder", { ...target(sold), body })
     return readReservation(holdfast, sold.order_id)
 }
 

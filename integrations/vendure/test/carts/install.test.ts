@@ -4,10 +4,13 @@ import * as vendure from "@vendure/core"
 import assert from "node:assert/strict"
 import { after, before, test } from "node:test"
 import { prepareConfig } from "../../src/carts/support.js"
+import { LEASE, standingOf } from "../../src/claim.js"
 import { HoldfastPlugin } from "../../src/index.js"
 import type { Options } from "../../src/options.js"
 import type { Settings } from "../config.js"
-import { Browser, cluster, createDatabase, ctl, dropOptions, network, signInStaff, sql, startHoldfast, stop, urls } from "../shop.js"
+import {
+    Browser, cluster, createDatabase, ctl, dropOptions, holdfast, network, signInStaff, sql, startHoldfast, stop, urls,
+} from "../shop.js"
 import { VendureProcess } from "./processes.js"
 import { createStock, expectSameStock, expectSku, Guest, skuOf } from "./steps.js"
 
@@ -85,6 +88,46 @@ test("a shop with open orders and 20,000 variants installs the plug-in with a mi
     await expectSku(mug, { available: 2 })
 })
 
+test("a copy of the database is refused until it replaces the original", async () => {
+    const mug = await createStock(5)
+    await expectSku(mug, { available: 5 })
+    await server?.kill()
+    // The copy was made an hour ago, and its stock differs.
+    databaseUrl = await createDatabase("staging", "vendure")
+    await sql("UPDATE settings_store_entry SET value = to_json(value::text::bigint - 3600000) WHERE key LIKE 'holdfast.%'")
+    await sql(`UPDATE stock_level SET "stockOnHand" = 9 WHERE "productVariantId" = $1`, mug)
+    await sql("INSERT INTO holdfast_change (kind, subject) VALUES ('variant', $1)", mug)
+
+    const refusal = await restart({ holdfast: options }).then(() => "The copy has started.", String)
+    assert.match(refusal, /serves another Vendure database/)
+    assert.equal((await skuOf(mug)).available, 5)
+    await ctl(...refusal.split("holdfastctl ")[1]!.split(" "))
+    await restart({ holdfast: options })
+    await until("the stock of the copy", async () => (await skuOf(mug)).available === 9)
+
+    // A database also stops calling holdfast if another takes the lease while it runs.
+    const { owner, fencing_token } = await holdfast.call("getLease", { path: { name: LEASE } })
+    await sql("UPDATE settings_store_entry SET scope = 'earlier' WHERE scope = $1", owner)
+    await until("a checkout to be refused", async () => await (await Guest.with({ [mug]: 1 })).proceed() === "HOLDFAST_UNAVAILABLE")
+    await ctl("lease", "release", LEASE, "--owner", owner, "--token", String(fencing_token))
+    await until("a checkout to succeed", async () => await (await Guest.with({ [mug]: 1 })).proceed() === undefined)
+})
+
+test("a database that is slightly behind takes the lease back only if no other renews it", () => {
+    const cases: [what: string, recordedS: number | undefined, nowS: number, standing: string][] = [
+        ["the shop after a long stop", 1000, 90_000, "owner"],
+        ["the shop after a lost response", 995, 1001, "owner"],
+        ["the shop after a restore of holdfast", 5000, 5010, "owner"],
+        ["a fresh copy beside the running shop", 960, 1020, "in doubt"],
+        ["the shop a minute after a failover has lost a record", 980, 1061, "owner"],
+        ["an old copy while the shop is stopped", 600, 90_000, "other"],
+        ["another shop", undefined, 90_000, "other"],
+    ]
+    for (const [what, recordedS, nowS, standing] of cases) {
+        assert.equal(standingOf(recordedS && recordedS * 1000, 1_000_000, nowS * 1000), standing, what)
+    }
+})
+
 test("a wrong setup is refused at the start, but an outage is not", async () => {
     const withCarts = (carts: object) => restart({ holdfast: { ...options, carts: { ...options.carts!, ...carts } } })
     await ctl("sale", "put", "drop", "--offer", "variant-1=100", "--opens", "now", "--closes", "+1h", "--currency", "EUR")
@@ -92,8 +135,8 @@ test("a wrong setup is refused at the start, but an outage is not", async () => 
     await assert.rejects(withCarts({ warehouseKey: options.key }), /carts.warehouseKey do not work: FORBIDDEN/)
     await assert.rejects(withCarts({ adminUrl: options.url }), /carts.adminUrl .* do not work/)
     await assert.rejects(restart({ holdfast: { ...options, key: cluster.secret("backend.key") } }), /the key needs the role shop/)
-    for (const holdfast of [options, { url: options.url, key: options.key, ...dropOptions() }]) {
-        await assert.rejects(restart({ holdfast, lacksScheduler: true }), /needs DefaultSchedulerPlugin/)
+    for (const given of [options, { url: options.url, key: options.key, ...dropOptions() }]) {
+        await assert.rejects(restart({ holdfast: given, lacksScheduler: true }), /needs DefaultSchedulerPlugin/)
     }
     network.away = true
     await withCarts({})
