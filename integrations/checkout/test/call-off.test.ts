@@ -77,6 +77,13 @@ describe("a call-off", { concurrency: true }, () => {
         assert.deepEqual([await drop.available(), drop.payment.balance], [{ 42: UNITS - 2, 43: UNITS, sandal: UNITS }, 0])
     })
 
+    test("restocks only the unshipped unit of a size, also if another program has reported the shipment", async () => {
+        const shipOne: Step = drop => shop.admin.call("shipOrder",
+            { path: { order: drop.purchase.order }, body: { lines: [{ sku: drop.sku("42"), quantity: 1 }] } })
+        const drop = await play(shipOne, callOffShipped)
+        assert.deepEqual([(await drop.available())[42], drop.payment.balance], [UNITS - 1, 0])
+    })
+
     test("does not repeat a waived refund when support changes the size", async () => {
         assert.deepEqual(await moneyOf(await play(ship, callOffShipped, cancel, waive, exchange)), { listed: 0, kept: 12_000 })
     })
@@ -104,7 +111,7 @@ describe("a call-off", { concurrency: true }, () => {
     })
 
     test("lets support repeat the cancelled refund of an exchanged order", async () => {
-        const drop = await play(exchange, callOff, cancel, drop => drop.act("refund-all"))
+        const drop = await play(exchange, callOff, cancel, drop => drop.act("refund-all", { restock: "off" }))
         assert.deepEqual(await moneyOf(drop), { listed: 0, kept: 0 })
     })
 })

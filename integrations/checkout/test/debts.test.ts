@@ -70,7 +70,7 @@ describe("a debt", { concurrency: true }, () => {
         await shop.idle()
         assert.match((await support.act(paid.order, "release")).text, /owed 120.00 EUR.*no goods either/)
         assert.equal(await listed(paid), 12_000)
-        await support.act(paid.order, "refund-all")
+        await support.act(paid.order, "refund-all", { restock: "off" })
         assert.deepEqual([await listed(paid), paid.payment.balance], [0, 0])
     })
 

@@ -240,7 +240,7 @@ test("units stay shipped through size changes and a call-off, and a second call-
     let { order } = await shop.buy(sale, { 42: 3 })
     await (await StaffMember.signIn(shop, TEAM.warehouse)).act(order, "ship")
     for (let changes = 0; changes < 2; changes++) {
-        await support.act(order, "size", { from: `${sale}-42`, to: `${sale}-43` })
+        await support.act(order, "size", { from: `${sale}-42`, to: `${sale}-43`, restock: "off" })
         order = (await shop.getOrder(order)).replaced_by!
     }
     await press(sale, "call-off", { confirmation: "Halden Runner" })
@@ -332,7 +332,7 @@ test("a second call-off leaves a cancelled refund to support, also if the buyer 
     const page = await owner.open(pathOf(sale), { token: token!, seen: seen!, action: "call-off", confirmation })
     await shop.idle()
     assert.deepEqual([page.status, payment.refunds.length], [200, 1])
-    await support.act(order, "refund-all")
+    await support.act(order, "refund-all", { restock: "off" })
 })
 
 test("rereading a refunded payment reports nothing, which would bring an old order back into memory", async t => {

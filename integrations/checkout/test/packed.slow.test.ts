@@ -77,11 +77,12 @@ test("from a shared link to the warehouse list", async () => {
     const link = staff.getByRole("link", { name: "Halden Runner" })
     const [download] = await Promise.all([staff.waitForEvent("download"), link.click()])
     assert.equal(download.suggestedFilename(), `${sale}.csv`)
-    assert.deepEqual(parse(readFileSync(await download.path()), { bom: true, columns: true }), [{
+    const rows = parse<Record<string, string>>(readFileSync(await download.path()), { bom: true, columns: true })
+    assert.deepEqual(rows, [{
         order_id: (await shop.getOrder(paid!.order_id)).replaced_by, paid_with: paid!.order_id, replaces: paid!.order_id,
         sku: `${sale}-43`, title: "Runner, size 43", quantity: "1", ...ADDRESS, line2: "", state: "", country: "DE", email,
         delivery: "Express", hold: "", buyers_at_address: "", shipped_at: "", carrier: "", tracking: "", product: "Halden Runner",
-        article_number: "",
+        article_number: "", row_version: rows[0]?.row_version,
     }])
     await shop.assertBalanced()
     assert.deepEqual(shop.mail.to(email).map(mail => mail.kind), ["sign-in", "receipt", "exchanged"])
@@ -124,6 +125,10 @@ test("the day after: support corrects and refunds, the warehouse ships, and acco
     await support.getByText("The hold was released.").waitFor()
     await support.getByText("Refund a part").click()
     await support.getByLabel("Units of").fill("1")
+    await support.getByRole("button", { name: "Refund this part" }).click()
+    await support.getByText("Choose what happens to the units.").waitFor()
+    await inspect(support, "staff-question", order)
+    await support.getByRole("radio", { name: /^Yes/ }).check()
     await support.getByRole("button", { name: "Refund this part" }).dblclick()
     await support.getByText("The refund was recorded.").waitFor()
     await inspect(support, "staff-order", order)

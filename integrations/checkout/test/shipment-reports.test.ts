@@ -31,7 +31,7 @@ async function act(member: StaffMember, order: string, action: string, fields: R
 
 /** Returns the new order. */
 async function changeSize(order: string, from: string, to: string): Promise<string> {
-    await act(support, order, "size", { from, to, count: "1" })
+    await act(support, order, "size", { from, to, count: "1", shipped: "off", restock: "off" })
     return (await shop.getOrder(order)).replaced_by ?? assert.fail("The order was not exchanged.")
 }
 
@@ -119,7 +119,7 @@ test("refunds and exchanges of shipped orders put only returned units back on th
     assert.deepEqual(await stockOf(`${sale}-42`), { on_hand: 96, available: 96 })
     await act(support, order, "refund-part", { units0: "1", restock: "on" })
     assert.deepEqual(await stockOf(`${sale}-42`), { on_hand: 97, available: 97 })
-    await act(support, order, "refund-part", { units0: "1" })
+    await act(support, order, "refund-part", { units0: "1", restock: "off" })
     await shop.idle()
     const replacement = await changeSize(order, `${sale}-42`, `${sale}-43`)
     await act(packer, replacement, "ship")

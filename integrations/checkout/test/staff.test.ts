@@ -1,6 +1,6 @@
 // The staff page, used over HTTP by three people who have one role each. packed.slow.test.ts uses it in Chromium.
 import assert from "node:assert/strict"
-import { after, describe, test } from "node:test"
+import { after, before, describe, test } from "node:test"
 import { Signal } from "@holdfast/fixture"
 import { stringify } from "csv-stringify/sync"
 import pg from "pg"
@@ -157,7 +157,7 @@ describe("the staff page", { concurrency: true }, () => {
         for (const amount of ["", "0", "-5", "1.234", "1,234", "1e2", "five", "364.91"]) {
             assert.equal((await support.order(order, { ...form, amount })).status, 400, amount)
         }
-        assert.match((await support.order(order, { ...form, units0: "4" })).text, /Nothing was refunded/)
+        assert.match((await support.order(order, { ...form, units0: "4", restock: "on" })).text, /Nothing was refunded/)
         const submit = () => support.order(order, { ...form, amount: "19,9", reason: "manual is missing" })
         for (const page of [...await Promise.all([submit(), submit(), submit()]), await submit()]) assert.equal(page.status, 200)
         assert.match((await support.order(order, { ...form, amount: "20" })).text, /The order has just changed/)
@@ -166,7 +166,7 @@ describe("the staff page", { concurrency: true }, () => {
         await support.act(order, "refund-part", { units0: "1", amount: "100", restock: "on" })
         assert.deepEqual(await refundsOf(purchase), [1990, 10_000])
         assert.deepEqual(await list(sale, "quantity", "hold"), [["2", ""]])
-        const { text } = await support.act(order, "refund-all")
+        const { text } = await support.act(order, "refund-all", { restock: "off" })
         assert.deepEqual(await refundsOf(purchase), [1990, 10_000, 24_500])
         assert.deepEqual(text.match(/(?<=Recorded a refund of ).*? help@/g),
             ["19.90 EUR help@", `100.00 EUR, 1 × ${sale}-42, restocked help@`, "245.00 EUR help@"])
@@ -180,7 +180,7 @@ describe("the staff page", { concurrency: true }, () => {
         assert.deepEqual(await list(sale, "order_id", "city"), [[next, "Bonn"]])
         const rows = await accounting.download(`/staff/accounting.csv?sale=${sale}`)
         assert.deepEqual(rows.map(row => [row.order_id, row.goods, row.discount]), [[purchase.order, "120.00", "0.00"]])
-        await support.act(next, "refund-all")
+        await support.act(next, "refund-all", { restock: "off" })
         assert.deepEqual(await refundsOf(purchase), [12_490])
     })
 
@@ -221,7 +221,7 @@ describe("the staff page", { concurrency: true }, () => {
         const sale = await shop.createSale(), { order } = await buy(sale, {}, { 42: 2 }), statuses = []
         for (const [action, change] of [
             ["ship", () => support.act(order, "address", { city: "Bonn" })],
-            ["ship", () => support.act(order, "refund-part", { units0: "1" })],
+            ["ship", () => support.act(order, "refund-part", { units0: "1", restock: "on" })],
             ["ship", () => warehouse.act(order, "ship", { tracking: "NEW1" })],
             ["unship", () => warehouse.act(order, "ship", { tracking: "NEW2" })],
         ] as const) {
@@ -255,6 +255,22 @@ describe("the staff page", { concurrency: true }, () => {
         assert.equal((await warehouse.upload("x".repeat(5 << 20))).status, 413)
         await shop.idle()
         assert.deepEqual([good, ...others].map(({ email }) => shop.mail.to(email, "shipped").length), [1, 0, 0, 0, 0, 0])
+    })
+
+    test("a row is refused if its order has lost units or moved since the list was downloaded", async () => {
+        const sale = await shop.createSale({ units: 2 })
+        const [reduced, moved] = [await buy(sale, {}, { 42: 1, 43: 2 }), await buy(sale)]
+        const filledIn = async () => stringify((await warehouse.download(`/warehouse/${sale}.csv`))
+            .filter(row => [reduced.order, moved.order].includes(row.order_id!))
+            .map(row => ({ ...row, tracking: `P1${row.order_id}` })), { header: true })
+        const old = await filledIn()
+        await support.act(reduced.order, "refund-part", { units1: "1", restock: "on" })
+        await buy(sale, {}, { 43: 1 })
+        await support.act(moved.order, "address", { city: "Bonn" })
+
+        assert.match((await warehouse.upload(old)).text, /Marked as shipped 0 .*Refused 2 .*Row 2 .*have changed.*Row 4 .*have changed/)
+        assert.match((await warehouse.upload(`order_id,tracking\n${reduced.order},AB12`)).text, /Refused 1 .*were refunded/)
+        assert.match((await warehouse.upload(await filledIn())).text, /Marked as shipped 2 .*Refused 0/)
     })
 
     test("buyers with the same delivery address in a sale are flagged", async () => {
@@ -313,21 +329,81 @@ test("the accounting file adds up to the audit, with late, rejected and unmatche
     assert.doesNotMatch(JSON.stringify(all), /Erika|@/)
 })
 
-test("goodwill is not deducted from a return, and support sees any deduction", async () => {
-    const sale = await shop.createSale(), marked = await buy(sale, {}, { 42: 2 }), unmarked = await buy(sale, {}, { 42: 2 })
-    const goodwill = { amount: "100", goodwill: "on" }
-    assert.equal((await support.act(marked.order, "refund-part", { ...goodwill, units0: "1" })).status, 400)
-    assert.match((await support.act(marked.order, "refund-part", goodwill)).text, /Marked as goodwill 100.00 EUR/)
-    await support.act(unmarked.order, "refund-part", { amount: "100" })
-    await shop.idle()
-    await shop.cluster.ctl("sale", "put", sale, "--offer", `${sale}-42=7000`)
+/** Returns the question that the page asks instead of acting. */
+async function questionOn(order: string, action: string, fields: Record<string, string> = {}): Promise<string> {
+    const refunded = () => shop.getOrder(order)
+        .then(({ refunded_amount, lines }) => [refunded_amount, lines.map(line => line.refunded)])
+    const before = await refunded(), page = await support.act(order, action, fields)
+    assert.deepEqual(await refunded(), before, page.text)
+    assert.doesNotMatch(page.markup, /role="alert"/)
+    return /id="question">([^<]*)/.exec(page.markup)?.[1] ?? assert.fail(page.text)
+}
 
-    assert.doesNotMatch((await support.act(marked.order, "refund-part", { units0: "1" })).text, /was deducted/)
-    assert.deepEqual(await refundsOf(marked), [10_000, 12_000])
-    const { text } = await support.act(unmarked.order, "refund-part", { units0: "1" })
-    assert.equal(text.match(/45.10 EUR was deducted. The price of these units has fallen/g)?.length, 2, text)
-    assert.deepEqual(await refundsOf(unmarked), [10_000, 7490])
-})
+async function shelfOf(sku: string): Promise<(number | undefined)[]> {
+    await shop.idle()
+    const { on_hand, available } = await shop.admin.call("getSku", { path: { sku }, query: { consistency: "strong" } })
+    return [on_hand, available]
+}
+
+for (const format of ["the format of a new cluster", "the newest format"]) {
+    describe(`what only support knows, in ${format}`, { concurrency: true }, () => {
+        if (format === "the newest format") before(() => shop.cluster.ctl("cluster", "format", "raise", "--to", "10", "--yes"))
+
+        test("a refund of units asks whether they go back on sale", async () => {
+            const sale = await shop.createSale(), purchase = await buy(sale, {}, { 42: 2 }), { order } = purchase
+            assert.doesNotMatch((await support.order(order)).markup, /<input type="radio"[^>]*checked/)
+            assert.match(await questionOn(order, "refund-all"), /what happens to the units/)
+            assert.match(await questionOn(order, "refund-part", { units0: "1" }), /what happens to the units/)
+            assert.match(await questionOn(order, "refund-part", { amount: "244.90" }), /all that remains/)
+            await support.act(order, "refund-part", { amount: "244.90", restock: "on" })
+            assert.deepEqual([await refundsOf(purchase), await shelfOf(`${sale}-42`)], [[24_490], [100, 100]])
+        })
+
+        test("after a change of shipped sizes, the list and the refund tell shipped units from those that are owed", async () => {
+            const sale = await shop.createSale(), [small, large] = [`${sale}-42`, `${sale}-43`]
+            const first = (await buy(sale, {}, { 42: 2, 43: 1 })).order, change = { from: large, to: small }
+            await warehouse.act(first, "ship")
+            await shop.idle()
+            await support.act(first, "refund-part", { units0: "1", restock: "on" })
+            assert.match(await questionOn(first, "size", change), /what happens to the units/)
+            await support.act(first, "size", { ...change, restock: "on" })
+            assert.deepEqual(await shelfOf(large), [100, 100])
+            assert.deepEqual(await list(sale, "sku", "quantity", "hold"), [[small, "1", "already shipped"], [small, "1", ""]])
+
+            const order = (await shop.getOrder(first)).replaced_by!
+            assert.match(await questionOn(order, "size", { from: small, to: large }), /Only some units/)
+            assert.match(await questionOn(order, "refund-part", { units0: "1", restock: "on" }), /Only some units/)
+            await support.act(order, "refund-part", { units0: "1", restock: "on", shipped: "on" })
+            await shop.query("UPDATE checkout.jobs SET due_at = now() WHERE queue = 'shipment-scan'")
+            assert.deepEqual(await shelfOf(small), [100, 99])
+            assert.deepEqual(await list(sale, "sku", "quantity", "hold"), [[small, "1", ""]])
+        })
+
+        test("a return asks for its amount after a refund without units, unless that was goodwill", async () => {
+            const sale = await shop.createSale(), marked = await buy(sale, {}, { 42: 2 }), unmarked = await buy(sale, {}, { 42: 2 })
+            const goodwill = { amount: "100", goodwill: "on" }, returned = { units0: "1", restock: "on" }
+            assert.equal((await support.act(marked.order, "refund-part", { ...goodwill, units0: "1" })).status, 400)
+            assert.match((await support.act(marked.order, "refund-part", goodwill)).text, /Marked as goodwill 100.00 EUR/)
+            unmarked.checkout.paymentMade().refund(10_000)
+            await shop.idle()
+            await shop.cluster.ctl("sale", "put", sale, "--offer", `${sale}-42=7000`)
+
+            await support.act(marked.order, "refund-part", returned)
+            assert.deepEqual(await refundsOf(marked), [10_000, 12_000])
+            assert.match(await questionOn(unmarked.order, "refund-part", returned), /^100.00 EUR was refunded.* 20.00 EUR.* 120.00 EUR/)
+            await support.act(unmarked.order, "refund-part", { ...returned, amount: "20" })
+            assert.deepEqual(await refundsOf(unmarked), [10_000, 2000])
+        })
+
+        test("support sees what was deducted because goodwill has used up the payment", async () => {
+            const purchase = await buy(await shop.createSale(), {}, { 42: 2 })
+            await support.act(purchase.order, "refund-part", { amount: "200", goodwill: "on" })
+            const { text } = await support.act(purchase.order, "refund-part", { units0: "1", restock: "on" })
+            assert.equal(text.match(/75.10 EUR was deducted/g)?.length, 2, text)
+            assert.deepEqual(await refundsOf(purchase), [20_000, 4490])
+        })
+    })
+}
 
 describe("goodwill and accepted late payments", { concurrency: true }, () => {
     test("goodwill does not keep the parcel from its buyer, even if it is all the money", async () => {

@@ -72,17 +72,18 @@ describe("the warehouse list", { concurrency: true }, () => {
         await shop.reachCheckout(sale)
         const second = await buy(sale, { 43: 1 }, { city: "Wien", postal_code: "1010", state: "W", country: "AT" })
         await shop.idle()
-        const address = `"Jörg ""JJ"" 李",Heidestraße 17,"Hof, links",01067,Köln,,DE,${first.email},Standard,,,,,,Halden Runner,`
+        const address = `"Jörg ""JJ"" 李",Heidestraße 17,"Hof, links",01067,Köln,,DE,${first.email},Standard,,,,,,Halden Runner,,VERSION`
         const expected = [
             "\ufefforder_id,paid_with,replaces,sku,title,quantity,name,line1,line2,postal_code,city,state,country,email,"
-            + "delivery,hold,buyers_at_address,shipped_at,carrier,tracking,product,article_number",
+            + "delivery,hold,buyers_at_address,shipped_at,carrier,tracking,product,article_number,row_version",
             `${first.order},,,${sale}-42,"Runner, size 42",2,${address}`,
             `${first.order},,,${sale}-43,"Runner, size 43",1,${address}`,
             `${second.order},,,${sale}-43,"Runner, size 43",1,Erika Mustermann,Heidestraße 17,,1010,Wien,W,AT,${second.email},`
-            + "Standard,,,,,,Halden Runner,", "",
+            + "Standard,,,,,,Halden Runner,,VERSION", "",
         ].join("\r\n")
-        assert.equal((await download(sale)).toString(), expected)
-        assert.deepEqual(await shop.service.run("warehouse", sale), { status: 0, stdout: expected, stderr: "" })
+        const file = (await download(sale)).toString()
+        assert.equal(file.replace(/v[\da-f]{10}\r/g, "VERSION\r"), expected)
+        assert.deepEqual(await shop.service.run("warehouse", sale), { status: 0, stdout: file, stderr: "" })
         const unknown = await shop.service.run("warehouse", "none")
         assert.deepEqual([unknown.status, unknown.stdout], [1, ""])
         assert.match(unknown.stderr, /There is no sale none/)

@@ -10,7 +10,8 @@ import { Ledger } from "../payments/ledger.js"
 import { CALL_OFF_WAIVER } from "../payments/refund-states.js"
 import { findSessions, isLeftFromTestMode, updateSession, type SessionRow } from "../payments/sessions.js"
 import type { Service } from "../service.js"
-import { listRecords, newestOrder, shippedSkus, unitsOf, type Order } from "../staff/orders.js"
+import { hasShipment, listRecords, newestOrder, unitsOf, type Order } from "../staff/orders.js"
+import { shippedUnits } from "../staff/shipped-units.js"
 import { awaitsDraw } from "./drops.js"
 
 export const CALL_OFF_REASON = "the drop was called off"
@@ -82,8 +83,8 @@ function tellBuyer(service: Service, db: Queryable, { sale_id, user_id }: Order)
 }
 
 async function undoPurchase(service: Service, db: Queryable, callOff: CallOff, newest: Order): Promise<void> {
-    const shipped = await shippedSkus(service, newest)
-    if (shipped.length > 0 && !callOff.includes_shipped) return
+    const wasShipped = await hasShipment(service, newest)
+    if (wasShipped && !callOff.includes_shipped) return
     // If the units of an exchange were restocked, money that comes back makes only the first order paid again.
     const order = newest.status === "refunded" && newest.paid_with ? await service.order(newest.paid_with) : newest
     const session = (await findSessions(db, "order_id", newest.paid_with ?? newest.order_id)).find(row => row.state === "paid")
@@ -101,9 +102,9 @@ async function undoPurchase(service: Service, db: Queryable, callOff: CallOff, n
     }
     if (order?.status !== "paid") return
     await tellBuyer(service, db, order)
-    if (shipped.length > 0) await restockUnshipped(service, order, shipped)
+    if (wasShipped) await restockUnshipped(service, db, order)
     await service.holdfast.call("refundOrder",
-        { path: { order: order.order_id }, body: { restock: shipped.length === 0, reason: CALL_OFF_REASON } })
+        { path: { order: order.order_id }, body: { restock: !wasShipped, reason: CALL_OFF_REASON } })
 }
 
 /** Whether a restore has lost a waiver that followed an earlier call-off. Stripe is asked only about orders with refunds. */
@@ -115,12 +116,14 @@ async function lacksWaiver(service: Service, { id, order_id, payment_intent }: S
     return waiver !== undefined && !ledger.has(waiver)
 }
 
-/** After an exchange, a shipped order can have a size that is still in the warehouse. */
-async function restockUnshipped({ holdfast }: Service, order: Order, shipped: string[]): Promise<void> {
-    const lines = unitsOf(order).filter(({ sku }) => !shipped.includes(sku))
+/** After an exchange, a shipped order can have units that are still in the warehouse. */
+async function restockUnshipped(service: Service, db: Queryable, order: Order): Promise<void> {
+    const shipped = await shippedUnits(service, db, order)
+    const lines = unitsOf(order).map(({ sku, quantity }) => ({ sku, quantity: quantity - (shipped.get(sku) ?? 0) }))
+        .filter(line => line.quantity > 0)
     if (lines.length === 0) return
-    await holdfast.call("refundOrder",
-        { path: { order: order.order_id }, body: { lines, amount: 0, restock: true, reason: CALL_OFF_REASON } })
+    await service.holdfast.call("refundOrder",
+        { path: { order: order.order_id }, body: { lines, amount: 0, restock: true, shipped: false, reason: CALL_OFF_REASON } })
 }
 
 export interface Progress {

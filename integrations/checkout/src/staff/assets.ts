@@ -29,7 +29,8 @@ export const STYLE = `
     [role=alert] { border-color: #d33; background: #d332 } [role=status] { border-color: #2a5; background: #2a52 }
     .mistake { margin: .25rem 0; padding-left: .5rem; border-left: .25rem solid #d33; font-weight: 600 }
     [aria-invalid] { border: 2px solid #d33 } [readonly] { background: #8882; border-color: transparent }
-    fieldset { margin: 0; padding: 0; border: 0 } .choice { display: flex; align-items: start }
+    fieldset { margin: 0; padding: 0; border: 0 } legend { padding: .75rem 0 0; font-weight: 600 }
+    legend ~ .choice { font-weight: 400 } .choice { display: flex; align-items: start }
     form:has([value=first_come]:checked) .for-turns, form:has([value=draw]:not(:checked)) .for-draw { display: none }
     .sizes { display: grid; grid-template-columns: 4fr 3fr 4fr 7fr; gap: 0 .5rem; margin-top: .25rem }
     @media (max-width: 40rem) { .sizes { grid-template-columns: 4fr 3fr 4fr } .sizes > b:last-child { display: none }

@@ -11,21 +11,49 @@ import type { Refusal } from "./input.js"
 import { hidden, orderLink, postForm, section, sendStaffPage, warning, type Visit } from "./layout.js"
 import { addressProblem, isTestPayment, moneyOf, statusOf, unitsOf, type OrderDetails } from "./orders.js"
 import { canBeSettled, describeDebt, findOwed } from "./owed.js"
+import { CHOICES, dividesShipment, Question, type Choice } from "./questions.js"
 import { shippingObstacle } from "./shipping.js"
 import { addressVersion, refundVersion, shippingVersion } from "./versions.js"
+
+interface OrderVisit extends Visit {
+    /** What the submitted form has left open. */
+    question?: Question
+}
 
 /** The form of an action. After a refusal, it is open and has what was entered. Other roles do not see it. */
 class ActionForm {
     private readonly refused: boolean
 
-    constructor(private readonly visit: Visit, private readonly details: OrderDetails, private readonly action: string) {
+    constructor(private readonly visit: OrderVisit, private readonly details: OrderDetails, private readonly action: string) {
         // A link must not be able to fill in a form.
         this.refused = visit.response.req.method === "POST" && visit.field("action") === action
     }
 
     input(name: string, label: string | Html, value = "", attributes?: Html): Html {
         const text = this.refused ? this.visit.field(name) : value
-        return html`<label>${label}<input name="${name}" value="${text}" ${attributes}></label>`
+        return html`${this.prompt(name)}
+<label>${label}<input name="${name}" value="${text}" ${attributes}${this.focus(name)}></label>`
+    }
+
+    /** Two radio buttons, of which neither is preselected. */
+    choice(name: Choice, hint = "", attributes?: Html): Html {
+        const buttons = (["on", "off"] as const).map(value => html`
+<label class="choice"><input type="radio" name="${name}" value="${value}" ${attributes}${this.focus(name)}
+${this.refused && this.visit.field(name) === value && html`checked`}><span>${CHOICES[name][value]}</span></label>`)
+        return html`<fieldset><legend>${CHOICES[name].legend}${hint && html`<small>${hint}</small>`}</legend>
+${this.prompt(name)}${buttons}</fieldset>`
+    }
+
+    private isAsked(name: string): boolean {
+        return this.refused && this.visit.question?.field === name
+    }
+
+    private prompt(name: string): Html | false {
+        return this.isAsked(name) && html`<p class="warning" id="question">${this.visit.question?.message}</p>`
+    }
+
+    private focus(name: string): Html | false {
+        return this.isAsked(name) && html` aria-describedby="question" autofocus`
     }
 
     select(name: string, label: string, options: { sku: string, text: string }[]): Html {
@@ -50,6 +78,11 @@ class ActionForm {
 
 function isCurrent({ order }: OrderDetails): boolean {
     return order.status === "paid" && !order.replaced_by
+}
+
+/** Only an order with a partly shipped size has this question. */
+function shippedChoice(form: ActionForm, details: OrderDetails): Html | false {
+    return unitsOf(details.order).some(({ sku }) => dividesShipment(details, { sku, quantity: 1 })) && form.choice("shipped")
 }
 
 function holdSection(visit: Visit, details: OrderDetails, hold: string): Html {
@@ -98,8 +131,8 @@ ${editable && form.render("Save the address", html`${hidden("seen", addressVersi
         address ? "Correct the address" : "Enter the address")}`)
 }
 
-function sizeForm(visit: Visit, details: OrderDetails): Html | undefined {
-    const { order, sale, shipped_at } = details
+function sizeForm(visit: OrderVisit, details: OrderDetails): Html | undefined {
+    const { order, sale, shipped } = details
     if (!isCurrent(details) || sale.offers.length < 2 || unitsOf(order).length === 0) return undefined
     const form = new ActionForm(visit, details, "size")
     const offers = sale.offers.map(({ sku, title, unit_price, available }) =>
@@ -108,17 +141,17 @@ function sizeForm(visit: Visit, details: OrderDetails): Html | undefined {
 ${form.select("from", "Present size", unitsOf(order).map(({ sku }) => ({ sku, text: articleName(sale, sku) })))}
 ${form.select("to", "New size", [{ sku: "", text: "Choose one" }, ...offers])}
 ${form.input("count", "How many", "1", html`type="number" min="1"`)}${form.checkbox("waive", "Waive a higher price")}
-<p>A lower price is refunded. ${shipped_at ? "The shipped units do not go back on sale. The new order appears on the warehouse "
-        + "list with all its units, so tell the warehouse which ones to send."
-        : "The present size goes back on sale, unless it was shipped."}</p>`,
+${shippedChoice(form, details)}${shipped.size > 0 && form.choice("restock", "Only if the present size was shipped.")}
+<p>A lower price is refunded. Units that have not been shipped go back on sale.</p>`,
     "Change a size")
 }
 
-function shippingSection(visit: Visit, details: OrderDetails): Html {
-    const { order, sale, address, shipped_at, parcels, articleNumbers } = details
+function shippingSection(visit: OrderVisit, details: OrderDetails): Html {
+    const { order, sale, address, shipped_at, shipped, parcels, articleNumbers } = details
     const obstacle = shippingObstacle(visit.service, details)
     const contents = html`
 ${unitsOf(order).map(({ sku, quantity }) => html`<p>${String(quantity)} × ${articleName(sale, sku)}
+${!shipped_at && shipped.has(sku) && html`<mark>${String(shipped.get(sku))} already shipped</mark>`}
 <small>${numberOf(articleNumbers, sku)}</small></p>`)}
 ${address?.delivery ? html`<p>Delivery: ${address.delivery}</p>` : undefined}${order.note && html`<p>Note: ${order.note}</p>`}`
     const form = new ActionForm(visit, details, "ship")
@@ -127,8 +160,8 @@ ${address?.delivery ? html`<p>Delivery: ${address.delivery}</p>` : undefined}${o
 ${form.input("tracking", "Tracking number (optional)")}${form.input("carrier", "Carrier (optional)")}`
     if (!shipped_at) {
         return section("Shipping",
-            html`${contents}<p>Not shipped. ${obstacle}</p>${!obstacle && form.render("Mark as shipped", fields)}
-${sizeForm(visit, details)}`)
+            html`${contents}<p>${shipped.size > 0 ? "Not marked as shipped." : "Not shipped."} ${obstacle}</p>
+${!obstacle && form.render("Mark as shipped", fields)}${sizeForm(visit, details)}`)
     }
     const undo = new ActionForm(visit, details, "unship")
     return section("Shipping", html`${contents}<p>Shipped on ${formatTime("en", shipped_at)}</p>
@@ -138,10 +171,10 @@ ${undo.render("Mark as not shipped", html`${seen}<p>This removes the order's par
         "Correct a mistake")}${sizeForm(visit, details)}`)
 }
 
-function refundForms(visit: Visit, details: OrderDetails): Html {
-    const { order, paid, sale, session_id } = details
+function refundForms(visit: OrderVisit, details: OrderDetails): Html {
+    const { order, paid, sale, shipped, session_id } = details
     const common = (form: ActionForm) => html`${hidden("seen", refundVersion(details))}
-${form.input("reason", "Reason (optional)")}${form.checkbox("restock", "Put the units back on sale")}
+${form.input("reason", "Reason (optional)")}
 <p>${session_id ? "The service returns the money through Stripe. Do not refund it there too."
         : "This service did not take the payment, so you must return any money yourself."}</p>`
     const all = new ActionForm(visit, details, "refund-all")
@@ -150,14 +183,20 @@ ${form.input("reason", "Reason (optional)")}${form.checkbox("restock", "Put the 
         : part.input(`units${index}`, `Units of ${articleName(sale, sku)}`, "0",
             html`type="number" min="0" max="${String(quantity - refunded)}"`))
     const amount = part.input("amount", html`Amount in ${sale.currency}
-<small>If it is empty, the units' price is refunded, and with the last unit all that remains.</small>`,
+<small>If it is empty, the units' price is refunded, and with the last unit also charges such as delivery.</small>`,
     "", html`inputmode="decimal"`)
     const goodwill = part.checkbox("goodwill", "Goodwill: do not deduct this amount from a later return")
-    return html`${part.render("Refund this part", html`${units}${amount}${goodwill}${common(part)}`, "Refund a part")}
-${all.render(`Refund ${moneyOf(paid.amount - paid.refunded_amount, sale)}`, common(all), "Refund everything")}`
+    const hasUnits = units.length > 0
+    const isMixed = shipped.size > 0 && unitsOf(order).some(({ sku, quantity }) => shipped.get(sku) !== quantity)
+    const partQuestions = hasUnits && html`${shippedChoice(part, details)}${part.choice("restock", "Only if you refund units.")}`
+    const allQuestions = hasUnits && all.choice("restock",
+        isMixed ? "Only some were shipped. If the answer differs among them, refund each part separately." : "", html`required`)
+    const rest = moneyOf(paid.amount - paid.refunded_amount, sale)
+    return html`${part.render("Refund this part", html`${units}${partQuestions}${amount}${goodwill}${common(part)}`, "Refund a part")}
+${all.render(`Refund ${rest}`, html`${allQuestions}${common(all)}`, "Refund everything")}`
 }
 
-function paymentSection(visit: Visit, details: OrderDetails): Html {
+function paymentSection(visit: OrderVisit, details: OrderDetails): Html {
     const { paid, sale, payment_intent } = details
     const row = (label: string, amount: number) => html`<tr><th scope="row">${label}</th><td>${moneyOf(amount, sale)}</td></tr>`
     return section("Payment", html`<table>
@@ -181,12 +220,14 @@ async function deductionWarning({ service }: Visit, { paid_with }: OrderDetails)
     return hasDeduction(newest) && warning(newest)
 }
 
-export async function sendOrderPage(visit: Visit, details: OrderDetails, refusal?: Refusal): Promise<void> {
+export async function sendOrderPage(request: Visit, details: OrderDetails, refusal?: Refusal): Promise<void> {
+    const visit: OrderVisit = { ...request, ...refusal instanceof Question && { question: refusal } }
     const { order, sale, hold } = details
     const done = ACTIONS.get(visit.field("done"))?.done
     const support = visit.staff.roles.includes("support")
     sendStaffPage(visit, `Order ${order.order_id}`, html`
-${refusal && html`<p role="alert">${refusal.message}</p>`}${done && html`<p role="status">${done}</p>`}
+${visit.question && warning("Nothing was changed yet. Answer the question below.")}
+${refusal && !visit.question && html`<p role="alert">${refusal.message}</p>`}${done && html`<p role="status">${done}</p>`}
 ${done && support && await deductionWarning(visit, details)}
 <p><mark>${statusOf(details)}</mark> ${titleOf(sale)}, ${formatTime("en", new Date(order.created_at))}</p>
 ${order.reference && html`<p>Reference: ${order.reference}</p>`}

@@ -9,8 +9,11 @@ import type { Sale } from "../sales.js"
 import type { Service } from "../service.js"
 import { parseOrderId, Refusal } from "./input.js"
 import type { Parcel } from "./parcels.js"
+import { shippedUnits, withPredecessors, type Counts } from "./shipped-units.js"
 
 export type Order = Schemas["Order"]
+
+export const ALREADY_SHIPPED = "already shipped"
 
 export interface OrderRecord {
     order: Order
@@ -36,6 +39,8 @@ export interface OrderDetails extends OrderRecord {
     /** The order that `paid_with` names. */
     paid: Order
     isRefundable: boolean
+    /** The shipped units among those that the order still has. */
+    shipped: Counts
     /** Of the order's lines and the sale's offers. */
     articleNumbers: ArticleNumbers
 }
@@ -89,7 +94,8 @@ export async function detailsOf(service: Service, text: string): Promise<OrderDe
     if (!order || !sale || !paid) throw new Refusal("There is no such order.", 404)
     const [record] = await recordsOf(service.db, [order])
     const articleNumbers = await articleNumbersOf(service.db, [...order.lines, ...sale.offers])
-    return { ...record!, sale, paid, articleNumbers, isRefundable: await isRefundable(service, order) }
+    const shipped = await shippedUnits(service, service.db, order)
+    return { ...record!, sale, paid, articleNumbers, shipped, isRefundable: await isRefundable(service, order) }
 }
 
 /** After an exchange, staff refund the newest order. Once that has ended, money that comes back is left with the first. */
@@ -109,11 +115,11 @@ export function unitsOf(order: Order): { sku: string, quantity: number }[] {
         .filter(line => line.quantity > 0)
 }
 
-/** The SKUs that were shipped for this order, or for an earlier one that it replaces. The buyer may still have them. */
-export async function shippedSkus(service: Service, order: Order): Promise<string[]> {
-    const { rowCount } = await service.db.query("SELECT FROM checkout.shipments WHERE order_id = $1", [order.order_id])
-    const earlier = order.paid_with && order.replaces ? await service.order(order.replaces) : undefined
-    return [...rowCount ? order.lines.map(line => line.sku) : [], ...earlier ? await shippedSkus(service, earlier) : []]
+/** Whether anything was shipped for this order, or for an earlier one that it replaces. The buyer may still have it. */
+export async function hasShipment(service: Service, order: Order): Promise<boolean> {
+    const ids = (await withPredecessors(service, order)).map(({ order_id }) => order_id)
+    const { rowCount } = await service.db.query("SELECT FROM checkout.shipments WHERE order_id = ANY($1)", [ids])
+    return Boolean(rowCount) || (await shippedUnits(service, service.db, order)).size > 0
 }
 
 export function isTestPayment({ session_id }: Pick<OrderRecord, "session_id">): boolean {
@@ -128,7 +134,7 @@ export function addressProblem(service: Service, { order, payer_id, address }: O
 
 /** Why the warehouse must not ship a paid order. */
 export function holdOf(service: Service, record: OrderRecord): string | undefined {
-    if (record.shipped_at) return "already shipped"
+    if (record.shipped_at) return ALREADY_SHIPPED
     if (isTestPayment(record)) return "paid in Stripe's test mode"
     return record.hold ?? addressProblem(service, record)
 }

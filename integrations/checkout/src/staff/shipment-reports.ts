@@ -9,11 +9,10 @@ import { BACKGROUND, NotYet, type Job } from "../jobs.js"
 import { warnStaff } from "../mail/queue.js"
 import type { Service } from "../service.js"
 import { newestOrder, type Order } from "./orders.js"
+import { markedUnits, UNDONE, withPredecessors } from "./shipped-units.js"
 
 const SCAN_MS = 24 * 3_600_000
 const NOT_ON_HAND_RETRY_MS = 15 * 60_000
-/** Only a job whose key ends with this word lowers `shipped`, because other programs may report shipments too. */
-const UNDONE = "undone"
 
 interface Line {
     sku: string
@@ -24,21 +23,9 @@ export function requestReport({ jobs }: Service, db: Queryable, order: string): 
     return jobs.request(db, "shipment", order)
 }
 
+/** Only such a job lowers `shipped`, because other programs may report shipments too. */
 export function requestUndoReport({ jobs }: Service, db: Queryable, order: string): Promise<void> {
     return jobs.request(db, "shipment", `${order} ${UNDONE}`)
-}
-
-/** The order, followed by the paid orders that it replaces, newest first. */
-async function withPredecessors(service: Service, order: Order): Promise<Order[]> {
-    const earlier = order.paid_with && order.replaces ? await service.order(order.replaces) : undefined
-    return [order, ...earlier ? await withPredecessors(service, earlier) : []]
-}
-
-/** A mark covers all units of its order, and those that stay in an exchange stay shipped. Refunds are not subtracted. */
-function markedUnits([order, ...earlier]: Order[], marked: Set<string>, sku: string): number {
-    const quantity = order?.lines.find(line => line.sku === sku)?.quantity
-    if (!order || !quantity) return 0
-    return marked.has(order.order_id) ? quantity : Math.min(quantity, markedUnits(earlier, marked, sku))
 }
 
 /** Returns false if the shelf lacks the units of an order line. The other order lines are shipped even so. */
@@ -63,11 +50,11 @@ async function sendDifference(service: Service, db: Queryable, id: string, isUnd
     const ids = orders.map(({ order_id }) => order_id)
     const { rows: marks } = await db.query<{ order_id: string, needs_webhook: boolean }>(
         "SELECT order_id, needs_webhook FROM checkout.shipments WHERE order_id = ANY($1)", [ids])
-    const marked = new Set(marks.map(mark => mark.order_id))
-    const differences = order.lines.map(({ sku, quantity, refunded = 0, shipped = 0 }) =>
-        ({ sku, quantity: Math.min(quantity - refunded, markedUnits(orders, marked, sku)) - shipped }))
-    const surplus = differences.filter(line => line.quantity < 0).map(({ sku, quantity }) => ({ sku, quantity: -quantity }))
-    const unreported = differences.filter(line => line.quantity > 0)
+    const marked = await markedUnits(service, orders, new Set(marks.map(mark => mark.order_id)))
+    const surplus = order.lines.map(({ sku, shipped = 0 }) => ({ sku, quantity: shipped - (marked.get(sku)?.atMost ?? 0) }))
+        .filter(line => line.quantity > 0)
+    const unreported = order.lines.map(({ sku, shipped = 0 }) => ({ sku, quantity: (marked.get(sku)?.atLeast ?? 0) - shipped }))
+        .filter(line => line.quantity > 0)
     if (isUndone && surplus.length > 0) {
         await service.holdfast.call("unshipOrder", { path: { order: order.order_id }, body: { lines: surplus } })
     }

@@ -15,7 +15,7 @@ import { addressProblem, isTestPayment, recordsOf, statusOf, unitsOf, type Order
 import { trackingKey, type Parcel } from "./parcels.js"
 import { requestReport, requestUndoReport } from "./shipment-reports.js"
 import type { Entry, Problem } from "./tracking-list.js"
-import { shippingVersion } from "./versions.js"
+import { rowVersion, shippingVersion } from "./versions.js"
 
 /** Fewer than the connections to PostgreSQL, so that buyers do not wait for an upload. */
 const ORDERS_AT_ONCE = 4
@@ -121,6 +121,18 @@ export interface UploadReport {
     problems: Problem[]
 }
 
+/** A carrier's export has no versions, and does not say whether its parcel was packed before or after a refund. */
+function assertRowIsCurrent(record: OrderRecord, { versions }: Entry): void {
+    const remedy = "Check the parcel against the order's page. Then mark it there, or upload its row of a new warehouse list."
+    if (versions.some(version => version !== rowVersion(record))) {
+        throw new Refusal(`The order's units or address have changed since this list was downloaded. ${remedy}`)
+    }
+    if (versions.length === 0 && record.order.lines.some(line => line.refunded > 0)) {
+        throw new Refusal(`Units of the order were refunded, and the row has no row_version to show that they were left out. `
+            + remedy)
+    }
+}
+
 async function shipEntry(service: Service, staff: Staff, entry: Entry): Promise<boolean> {
     const order = await service.order(entry.order)
     if (!order || await service.sales.isCatalogue(order.sale_id)) throw new Refusal("There is no such order.")
@@ -134,6 +146,8 @@ async function shipEntry(service: Service, staff: Staff, entry: Entry): Promise<
         throw new Refusal(`Row ${entry.sharesNumberWith} has the same tracking number. If the orders share a parcel, mark them `
             + "on their pages.")
     }
+    assertShippable(service, record)
+    assertRowIsCurrent(record, entry)
     return ship(service, staff, record, entry.parcels, shippingVersion(record))
 }
 

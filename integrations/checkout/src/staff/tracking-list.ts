@@ -8,6 +8,8 @@ export interface Entry {
     row: number
     order: string
     parcels: Parcel[]
+    /** The distinct values of `row_version` in its rows that have a tracking number. */
+    versions: string[]
     /** The row of another order with the same tracking number, as when a cell was copied down by mistake. */
     sharesNumberWith?: number
 }
@@ -37,6 +39,7 @@ const HEADINGS = {
     carrier: [/^(shipping)?(carrier|courier)(name)?$/,
         /^(tracking|shipping|delivery)(company|provider)$|^(versand|paket|liefer)(dienst|dienstleister|unternehmen)$/,
         /^(dienstleister|zusteller|spedition|frachtfuhrer|transporteur|transportista|快递公司|物流公司|承运商)$/],
+    version: [/^rowversion$/],
 }
 
 /** An order ID beside a separator. Its first digit is 0 unless the cluster has been restored more than 60 times. */
@@ -125,8 +128,10 @@ export async function readTrackingList(file: Buffer): Promise<TrackingList> {
             if (/^[1-9]\d{14}0{3,}$/.test(tracking)) {
                 throw new Refusal(`${tracking} looks rounded by a spreadsheet. If it is right, enter it on the order's page.`)
             }
-            const entry = orders.get(order) ?? { row, order, parcels: [] }
+            const entry = orders.get(order) ?? { row, order, parcels: [], versions: [] }
             if (tracking) entry.parcels.push(...parseParcels(tracking, readColumn(cells, "carrier")))
+            const version = readColumn(cells, "version").toLowerCase()
+            if (tracking && version && !entry.versions.includes(version)) entry.versions.push(version)
             orders.set(order, entry)
         } catch (error) {
             if (!(error instanceof Refusal)) throw error

@@ -16,6 +16,11 @@ export function refundVersion({ order, paid }: OrderDetails): string {
     return `${paid.version}.${order.version}`
 }
 
+/** What a parcel is packed from. The letter keeps a spreadsheet from reading it as a number. */
+export function rowVersion({ order, address }: OrderRecord): string {
+    return `v${digest(unitsOf(order), addressVersion(address)).slice(0, 10)}`
+}
+
 export function shippingVersion({ order, address, shipped_at, parcels }: OrderRecord): string {
     return digest(unitsOf(order), addressVersion(address), shipped_at, parcels)
 }

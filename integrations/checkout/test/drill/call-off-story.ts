@@ -118,7 +118,8 @@ export class CallOffStory extends Story {
         return {
             "dispute": owed > 0 && this.waived === 0 && !this.isDisputed
                 && (() => payment.dispute(this.random() < 0.5 ? owed : Math.ceil(owed / 3))),
-            "record again": canDecide && !this.isBlocked && (() => drop.act("refund-part", { amount: (owed / 100).toFixed(2) })),
+            "record again": canDecide && !this.isBlocked
+                && (() => drop.act("refund-part", { amount: (owed / 100).toFixed(2), restock: "off" })),
             "waive": canDecide && (() => {
                 this.waived += owed
                 this.promised -= owed
@@ -148,7 +149,7 @@ export class CallOffStory extends Story {
                 this.promise(amount)
                 this.takeBack(size, 1)
                 const lines = [{ sku: drop.sku(size), quantity: 1 }]
-                return recordRefund(this.shop, this.purchase.order, { lines, amount, restock: true })
+                return recordRefund(this.shop, this.purchase.order, { lines, amount, restock: true, shipped: false })
             }),
             "return all": size && free > 0 && this.short === 0 && (() => {
                 this.promise(free)

@@ -68,8 +68,9 @@ export class OneOrderDrop {
         assert.equal(page.status, 200, page.text)
     }
 
+    /** It takes a shipped unit if there is one, and the buyer keeps that. */
     exchange(from: Size, to: Size): Promise<void> {
-        return this.act("size", { from: this.sku(from), to: this.sku(to) })
+        return this.act("size", { from: this.sku(from), to: this.sku(to), shipped: "on", restock: "off" })
     }
 
     /** The drop's page offers a repetition only while units are sold, for example to others. Its edit form always has `seen`. */

@@ -41,7 +41,9 @@ export async function checkUnits(shop: Shop, sale: string, stock: Map<string, nu
         line2: "", state: "", email: visitor.email, hold: fate === "part refund at Stripe" ? "partly refunded at Stripe" : "",
         buyers_at_address: "", shipped_at: "", carrier: "", tracking: "", product: "Halden Runner", article_number: "",
     }))
-    assert.deepEqual(parse<Record<string, string>>(stdout, { bom: true, columns: true }).sort(byOrder), expected.sort(byOrder))
+    const rows = parse<Record<string, string>>(stdout, { bom: true, columns: true })
+    for (const row of rows) delete row.row_version
+    assert.deepEqual(rows.sort(byOrder), expected.sort(byOrder))
 }
 
 export function checkMails({ mail, stripe }: Shop, winners: Winner[]): void {

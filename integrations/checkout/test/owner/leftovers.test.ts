@@ -264,7 +264,7 @@ test("the page of an order and its history have the owner's article numbers", as
     const checkout = await shop.startPayment(buyer)
     checkout.pay()
     await shop.idle()
-    await owner.act(placed, "refund-part", { units0: "1" })
+    await owner.act(placed, "refund-part", { units0: "1", restock: "off" })
     const { text } = await owner.act(placed, "size", { from, to })
     assert.match(text, /1 × Runner, M HAT-M .* 1 × HAT-S .* 1 × HAT-S to HAT-M /)
     assert.ok(!text.includes(from) && !text.includes(to), text)
