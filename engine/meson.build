@@ -16,7 +16,7 @@ engine_sources = files(
   'refunds/ambiguity.c', 'refunds/refund_plan.c', 'refunds/unit_worth.c', 'refunds/unit_worth_older.c',
   'payments/payment.c', 'payments/payment_part.c', 'payments/payment_refund.c', 'payments/payment_regain.c',
   'payments/payment_check.c', 'payments/payment_older.c', 'payments/payment_settle.c',
-  'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
+  'payments/failed_refund.c', 'payments/hand_over.c', 'payments/payment_progress.c', 'payments/returnable.c',
   'cluster/database.c', 'cluster/format.c', 'cluster/limits.c', 'cluster/order_evict.c',
   'recovery/hold.c', 'recovery/hold_older.c', 'recovery/withheld.c',
   'shelf/order_shipped.c', 'shelf/shelf.c', 'shelf/shipment.c', 'shelf/shortfall.c', 'shelf/to_restock.c',

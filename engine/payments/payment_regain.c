@@ -6,22 +6,28 @@
  *
  *     the payment must go back ──> as much more of it
  *     it went back as a whole ───> it is in the list again, as it was, and as much of it must go back
- *     it paid an order ──────────> the order has given back as much less
+ *     it paid an order ──────────> the order has given back as much less; since format 10, not if a refund has failed
  *
  * What somebody returned another way stays returned: then the payment has given back more than the platform says.
  *
  * A refund that the shop has recorded is the buyer's claim until the platform executes it. A higher total executes it, unless that
  * total is a dispute: it exceeds what was recorded, or its reason is "chargeback". Since format 6 the claim is kept beside such a
  * total, and is still recorded when the dispute is won. A total with another reason is a refund at the platform, so it joins the
- * claim if a dispute follows.
+ * claim if a dispute follows. Since format 10, only the reason "refund" has that meaning.
+ *
+ * Since format 10, an order gets back only what disputes have taken, or what the report calls "chargeback" or "withdrawn". The rest
+ * of a fall is a failed refund: the order stays as it is, and failed_refund.c lists the money as owed until the total rises again.
  *
  * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
  * payment that is not among them changes nothing, like one without a time: the shop may have recorded
  * refunds that the platform does not know. */
 #include "engine/payments/payment_regain.h"
 
+#include <sys/param.h>
+
 #include "engine/event_queue.h"
 #include "engine/orders/order_settle.h"
+#include "engine/payments/failed_refund.h"
 #include "engine/payments/payment_part.h"
 #include "engine/payments/payment_progress.h"
 #include "engine/payments/payment_refund.h"
@@ -75,28 +81,72 @@ static int64_t refunded_of(const struct engine *e, uint32_t order)
     return o->status == ORDER_REFUNDED ? o->amount : order_more_at(e, order)->refunded_amount;
 }
 
+static bool has_reason(const struct command *c, const char *reason)
+{
+    return str_equal(c->payment_refunded.reason, str_from(reason));
+}
+
+/* What a lower total means for an order. */
+struct fall {
+    int64_t regained; /* the order has given back so much less */
+    int64_t failed;   /* it still owes so much */
+};
+
 /* was: the total before this one, which is lower. */
+static struct fall divide_fall(const struct engine *e, const struct command *c, uint32_t slot,
+                               int64_t was, int64_t before)
+{
+    const struct refund_claim claim = claim_of(e, c);
+    int64_t reported = part_of(was, before, order_at(e, slot)->amount);
+    int64_t total = part_of(c->payment_refunded.amount, before, order_at(e, slot)->amount);
+    int64_t again = part_of(reported, MAX(total, claim.amount), refunded_of(e, slot));
+    if (!rule_in_force(e, RULE_FAILED_REFUND_STAYS_OWED) || has_reason(c, "chargeback") ||
+        has_reason(c, "withdrawn")) {
+        return (struct fall){.regained = again};
+    }
+    bool refunds_cover_it = total >= claim.disputed;
+    if (refunds_cover_it && (has_reason(c, "refund") || again > claim.disputed)) {
+        return (struct fall){.failed = part_of(reported, total, refunded_of(e, slot))};
+    }
+    int64_t won = MIN(again, claim.disputed);
+    return (struct fall){.regained = won, .failed = again - won};
+}
+
+/* Checks the room for a fall with a failed refund. */
+static enum result check_room(const struct engine *e, const struct command *c, uint32_t slot,
+                              struct fall fall, struct reply *r)
+{
+    int64_t events = 0;
+    if (fall.regained > 0 && order_regain_events(e, slot, &events, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    return failed_refund_check_room(e, c->payment_refunded.payment, events, r);
+}
+
 static enum result regain_of_order(struct engine *e, const struct command *c, uint32_t slot,
                                    int64_t was, int64_t before, struct reply *r)
 {
     const struct order *o = order_at(e, slot);
-    int64_t refunded = refunded_of(e, slot);
-    int64_t stays = part_of(c->payment_refunded.amount, before, o->amount);
-    int64_t claim = claim_of(e, c).amount;
-    stays = stays > claim ? stays : claim;
-    int64_t again = part_of(part_of(was, before, o->amount), stays, refunded);
     if (memcmp(o->currency, c->payment_refunded.currency, CURRENCY_SIZE) != 0) {
         order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
     }
-    enum result result =
-        again > 0 ? order_regain_paid(e, slot, again, c->payment_refunded.reason, r) : RESULT_OK;
+    const struct fall fall = divide_fall(e, c, slot, was, before);
+    int64_t refunded = refunded_of(e, slot);
+    enum result result = fall.failed > 0 ? check_room(e, c, slot, fall, r) : RESULT_OK;
+    if (result == RESULT_OK && fall.regained > 0) {
+        result = order_regain_paid(e, slot, fall.regained, c->payment_refunded.reason, r);
+    }
     if (result != RESULT_OK) {
         return result;
     }
+    if (fall.failed > 0) {
+        failed_refund_list(e, c->payment_refunded.payment, slot, fall.failed);
+    }
     order_reply(o, r);
-    r->amount = -again;
-    r->refunded_amount = refunded - again;
+    r->amount = -fall.regained;
+    r->failed_amount = fall.failed;
+    r->refunded_amount = refunded - fall.regained;
     return RESULT_OK;
 }
 
@@ -154,6 +204,11 @@ static enum result regain_of_anew(struct engine *e, const struct command *c,
                 memcmp(currency, returnable_at(e, money->listed)->currency, CURRENCY_SIZE) == 0;
     int64_t events = 0;
     enum result result = both ? order_regain_events(e, money->anew, &events, r) : RESULT_OK;
+    if (both && result == RESULT_OK &&
+        divide_fall(e, c, money->anew, was, money->before).failed > 0) {
+        events += 2;
+        result = payment_list_room(e) < 2 ? refuse_capacity(r, LIMIT_RETURNS) : RESULT_OK;
+    }
     if (both && result == RESULT_OK) {
         result = regain_of_listed(e, c, money->listed, t, money->before, events, r);
     }
@@ -203,40 +258,80 @@ static void lower_note(struct engine *e, struct hash128 key, int64_t total)
     }
 }
 
+/* The order that a total is about. */
+struct paid_order {
+    uint32_t slot;  /* 0: none */
+    int64_t before; /* so much of the total is not about it */
+};
+
+static struct paid_order find_paid_order(struct engine *e, const struct command *c, int64_t was)
+{
+    struct refunded_money money;
+    struct reply unused = e->blank;
+    enum order_status status = c->payment_refunded.amount < was ? ORDER_REFUNDED : ORDER_PAID;
+    (void)payment_find_refunded(e, c, status, &money, &unused);
+    if (money.anew != 0) {
+        return (struct paid_order){money.anew, money.before};
+    }
+    return (struct paid_order){money.order, 0};
+}
+
 /* The buyer's claim once the total of c has replaced *t. It must be called before the order changes. */
 static struct refund_claim next_claim(struct engine *e, const struct command *c,
                                       const struct refund_total *t)
 {
-    struct refunded_money money;
-    struct reply unused = e->blank;
     struct refund_claim claim = claim_of(e, c);
     int64_t was = known_total(t, t->amount);
-    enum order_status status = c->payment_refunded.amount < was ? ORDER_REFUNDED : ORDER_PAID;
-    (void)payment_find_refunded(e, c, status, &money, &unused);
-    uint32_t slot = money.anew != 0 ? money.anew : money.order;
+    const struct paid_order paid = find_paid_order(e, c, was);
+    uint32_t slot = paid.slot;
+    int64_t before = paid.before;
     if (slot == 0) {
         return claim;
     }
-    int64_t before = money.anew != 0 ? money.before : 0;
     int64_t reported = part_of(was, before, order_at(e, slot)->amount);
     int64_t total = part_of(c->payment_refunded.amount, before, order_at(e, slot)->amount);
     if (total < reported) {
-        claim.disputed = part_of(claim.disputed, reported - total, INT64_MAX);
+        /* A failed refund stays recorded without the claim, and ends no dispute. */
+        int64_t failed = divide_fall(e, c, slot, was, before).failed;
+        claim.amount = part_of(claim.amount, failed, INT64_MAX);
+        claim.disputed = part_of(claim.disputed, reported - total - failed, INT64_MAX);
         bool is_over = total <= claim.amount; /* only the claim is left */
         return is_over ? (struct refund_claim){0} : claim;
     }
     int64_t recorded = refunded_of(e, slot);
-    bool is_chargeback = str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
+    bool is_chargeback = has_reason(c, "chargeback");
     if (total == reported || (total <= recorded && !is_chargeback)) {
         return claim;
     }
     int64_t by_shop = part_of(recorded, claim.disputed, INT64_MAX);
     claim.amount = recorded > reported ? by_shop : claim.amount;
-    bool is_platform_refund = !is_chargeback && c->payment_refunded.reason.len > 0;
+    bool is_platform_refund = rule_in_force(e, RULE_FAILED_REFUND_STAYS_OWED)
+                                  ? has_reason(c, "refund")
+                                  : !is_chargeback && c->payment_refunded.reason.len > 0;
     if (!is_platform_refund || claim.disputed > 0) {
         claim.disputed = (total > recorded ? total : recorded) - by_shop;
     }
     return claim;
+}
+
+/* Applies a total that has not fallen. It lowers the debt of failed refunds to what the order has recorded beyond that total. */
+static enum result apply_rise(struct engine *e, const struct command *c, struct reply *r)
+{
+    uint32_t debt = failed_refund_find(e, c->payment_refunded.payment);
+    if (debt == 0) {
+        return payment_refund_total(e, c, r);
+    }
+    if (!event_room_for(e, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    const struct paid_order paid = find_paid_order(e, c, 0);
+    enum result result = payment_refund_total(e, c, r);
+    /* If the refund has taken the last room of a tiny queue, the next report lowers the debt. */
+    if (result == RESULT_OK && paid.slot != 0 && event_room(e) > 0) {
+        int64_t total = part_of(c->payment_refunded.amount, paid.before, INT64_MAX);
+        failed_refund_lower(e, debt, refunded_of(e, paid.slot) - total);
+    }
+    return result;
 }
 
 enum result payment_refund_dated(struct engine *e, const struct command *c, struct reply *r)
@@ -255,7 +350,7 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
         claim = next_claim(e, &now, &t);
     }
     bool lower = as_of_ms != 0 && total < t.amount;
-    enum result result = lower ? regain(e, &now, &t, r) : payment_refund_total(e, &now, r);
+    enum result result = lower ? regain(e, &now, &t, r) : apply_rise(e, &now, r);
     if (as_of_ms != 0 && counts && (result == RESULT_OK || result == RESULT_NOT_FOUND)) {
         t = (struct refund_total){key, total, as_of_ms, t.beside};
         total_put(e, &t, claim);

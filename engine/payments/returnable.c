@@ -32,12 +32,17 @@ uint32_t returnable_find(const struct engine *e, struct hash128 key)
     return slot != 0 && returnable_at(e, slot)->returned == 0 ? slot : 0;
 }
 
-bool payment_list_is_full(const struct engine *e)
+uint32_t payment_list_room(const struct engine *e)
 {
-    return slab_live(e, TABLE_RETURNABLE) - e->returned.count == RETURNS_LIMIT(e->root);
+    return RETURNS_LIMIT(e->root) - (slab_live(e, TABLE_RETURNABLE) - e->returned.count);
 }
 
-static void payment_forget(struct engine *e, uint32_t slot)
+bool payment_list_is_full(const struct engine *e)
+{
+    return payment_list_room(e) == 0;
+}
+
+void payment_forget(struct engine *e, uint32_t slot)
 {
     if (returnable_at(e, slot)->returned != 0) {
         due_heap_remove(&e->returned, slot);
@@ -266,6 +271,9 @@ bool payment_is_corrected(const struct engine *e, const struct intent *in)
     uint32_t slot =
         command_reports_payment(&in->command) && is_listed(e) ? returnable_find(e, in->key) : 0;
     const struct returnable *p = returnable_at(e, slot);
+    if (p->result == RETURNABLE_REFUND_FAILED) {
+        return false; /* It is no report, and pays no order. */
+    }
     return slot != 0 && (is_same_report(e, p, &in->command)
                              ? payment_is_retimed(p, &in->command) ||
                                    is_overruled(e, p, &in->command) || fits_now(e, p, &in->command)

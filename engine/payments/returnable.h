@@ -9,7 +9,11 @@ static inline bool command_reports_payment(const struct command *c)
     return c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
 }
 
-_Static_assert(RESULT_MAX < RETURNABLE_REVIEW, "one byte holds either");
+/* In returnable.result and event.result: see failed_refund.c. A storage value. */
+constexpr uint8_t RETURNABLE_REFUND_FAILED = 239;
+_Static_assert(RESULT_MAX < RETURNABLE_REFUND_FAILED &&
+                   RETURNABLE_REFUND_FAILED < RETURNABLE_REVIEW,
+               "one byte holds any of them");
 
 /* The next three functions read returnable.result, and event.result of an event about such a payment. */
 static inline enum payment_review returnable_review(uint8_t why)
@@ -20,6 +24,9 @@ static inline enum payment_review returnable_review(uint8_t why)
 
 static inline enum result returnable_result(uint8_t why)
 {
+    if (why == RETURNABLE_REFUND_FAILED) {
+        return RESULT_ORDER_NOT_PAYABLE;
+    }
     enum payment_review review = returnable_review(why);
     if (review == REVIEW_NONE) {
         return (enum result)why;
@@ -27,9 +34,12 @@ static inline enum result returnable_result(uint8_t why)
     return review == REVIEW_PAYMENT_UNKNOWN ? RESULT_ORDER_NOT_PAYABLE : RESULT_NOT_FOUND;
 }
 
-/* "LATE", or a refusal's code. */
+/* "LATE", "REFUND_FAILED", or a refusal's code. */
 static inline struct str returnable_reason(uint8_t why)
 {
+    if (why == RETURNABLE_REFUND_FAILED) {
+        return STR_LITERAL("REFUND_FAILED");
+    }
     return why == RESULT_OK ? STR_LITERAL("LATE") : str_from(result_code(returnable_result(why)));
 }
 
@@ -77,7 +87,11 @@ void payment_refunded(struct engine *e, uint32_t returnable, struct str by);
  * if it can come back into memory. */
 enum result payment_find_late(struct engine *e, const struct returnable *p, uint32_t *order,
                               struct reply *r);
+/* How many more payments can be listed. */
+uint32_t payment_list_room(const struct engine *e);
 bool payment_list_is_full(const struct engine *e);
+/* Frees the record of a payment that has left the list. */
+void payment_forget(struct engine *e, uint32_t slot);
 /* Whether an order can come back with the payment that its row names: RESULT_OK, RESULT_BACKLOG_FULL, or RESULT_INVALID if
  * the list contradicts the row. */
 enum result payment_check_recall(const struct engine *e, const struct order_view *row);

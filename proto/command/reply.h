@@ -167,6 +167,8 @@ struct reply {
         int64_t opens_ms; /* of a sale */
         /* Of a refund or an exchange, since format 8: how much less it refunds than was paid for its units. */
         int64_t deducted_amount;
+        /* Of a platform's lower total, since format 10: the refunds that have failed and are listed as owed. */
+        int64_t failed_amount;
         /* Of a shipment, its correction or an import: how many units, never negative. */
         int64_t moved_units;
     };

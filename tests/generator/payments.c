@@ -198,6 +198,11 @@ static void make_dispute(struct generator *g, struct command *c)
     if (g->format >= 6 && one_in(g, 2)) {
         c->payment_refunded.reason = one_in(g, 2) ? STR_LITERAL("chargeback") : STR_LITERAL("");
     }
+    if (g->format >= 10 &&
+        one_in(g, 3)) { /* It is a refund instead, which fails or is withdrawn. */
+        c->payment_refunded.reason =
+            one_in(g, 4) ? STR_LITERAL("withdrawn") : STR_LITERAL("refund");
+    }
     c->payment_refunded.as_of_ms = g->now_ms + 20;
 }
 

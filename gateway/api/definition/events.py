@@ -42,7 +42,7 @@ REFUND: Fields = {
         "refunded_now!": field(INT, "the units that this event gives back; negative if they count as sold again"),
         "refunded!": field(INT, "the units given back so far"),
     })), "the order lines"),
-    "refunded_now!": field(INT, "the amount of this refund; negative after a failed refund or a won dispute"),
+    "refunded_now!": field(INT, "the amount of this refund; negative after a withdrawn refund or a won dispute"),
     "refunded_amount!": field(INT, "the total of all refunds of the order"),
     "restocked!": field(FLAG, "whether the units went back on sale"),
     "goodwill": IS_GOODWILL,
@@ -73,7 +73,7 @@ PAYMENT_TO_RETURN: Fields = {
     **PAYMENT,
     **UNREADABLE,
     "order": field("OrderId", "the order that the platform named, if any"),
-    "reason!": field(TEXT, "why the payment has to be returned: LATE or a refusal code"),
+    "reason!": field(TEXT, "why the payment has to be returned: LATE, REFUND_FAILED or a refusal code"),
     **REVIEW,
 }
 REPORTED: Fields = {"reported!": field(INT, "the sequence of the event that recorded the payment")}

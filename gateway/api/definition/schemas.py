@@ -706,7 +706,8 @@ SCHEMAS: dict[str, Schema] = {
     "Payment": record({
         "payment_id!": TEXT,
         "state!": field(PAYMENT_STATE, "`to_return` until the payment is refunded"),
-        "reason": field(TEXT, "`LATE` for a late payment, `NOT_FOUND` for an unmatched one, or why it was rejected"),
+        "reason": field(TEXT, "`LATE` for a late payment, `NOT_FOUND` for an unmatched one, `REFUND_FAILED` for the money of a "
+                              "failed refund, or why it was rejected"),
         **MONEY,
         "currency_decimals": DECIMALS,
         "unreadable": field(TEXT, "fields that could not be parsed, as the platform sent them; amount and currency are absent if "

@@ -29,6 +29,13 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
                              char out[static DETAIL_SIZE])
 {
     char some[MONEY_TEXT_SIZE], all[MONEY_TEXT_SIZE];
+    if (r->failed_amount > 0) {
+        snprintf(out, DETAIL_SIZE,
+                 "A refund of %s has failed. It stays recorded, and is listed among the payments "
+                 "to refund.",
+                 money_format(r->failed_amount, r->currency, some));
+        return true;
+    }
     if (r->detail != SUBJECT_PAYMENT && r->amount < 0) {
         snprintf(out, DETAIL_SIZE,
                  "%s that had gone back are here again. If a refund failed, the buyer still has to "

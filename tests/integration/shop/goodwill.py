@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goodwill and strikes reach PostgreSQL, and still count after their orders have left memory.
+"""Goodwill and strikes reach PostgreSQL, and still count after their orders have left memory. Refunds in format 10 do too.
 
 Usage: goodwill.py BUILD      Each test builds on what the earlier ones left.
 """
@@ -117,6 +117,32 @@ def test_format_10_asks_for_the_amount(shop):
     shop.cluster.ctl("order", "refund", order, "--line", "shirt", status=REFUSED, says="add --amount")
     assert shop.post("eve", "refund", {**SHIRT, "amount": 0})["refunded_amount"] == 3000
     assert shop.cluster.ctl_json("order", "refund", order, "--line", "shirt")["refunded_now"] == 3000
+
+
+def test_format_10_keeps_a_failed_refund_owed(shop):
+    order = shop.orders["eve"]
+
+    def report(total, **expected):
+        shop.cluster.ctl("payment", "refunded", "eve", "--total", total, "--currency", "EUR", "--as-of", "now", **expected)
+
+    def debts():
+        return [(p["payment_id"], p["amount"], p["order_id"]) for p in shop.get("/v1/payments?state=to_return")["items"]
+                if p["reason"] == "REFUND_FAILED"]
+
+    shop.cluster.ctl("order", "refund", order)
+    report("160.00")
+    report("60.00", says="a refund of 100.00 EUR has failed")
+    assert shop.get(f"/v1/orders/{order}")["status"] == "refunded"
+    shop.cluster.ctl("order", "ship", order, status=REFUSED)
+    assert debts() == [("eve-failed", 10000, order)]
+    report("0", says="a refund of 60.00 EUR has failed")
+    assert debts() == [("eve-failed", 16000, order)]
+    stored = "SELECT amount, outcome, returned_by FROM holdfast.payments WHERE reason = 'REFUND_FAILED' ORDER BY sequence"
+    assert shop.rows(stored) == ["10000|unmatched|corrected", "16000|unmatched|"]
+    shop.cluster.ctl("audit", "--postgres-url", shop.url)
+    report("160.00")
+    assert debts() == [] and shop.rows(stored)[1] == "16000|unmatched|platform"
+    shop.cluster.ctl("audit", "--postgres-url", shop.url)
 
 
 if __name__ == "__main__":

@@ -222,8 +222,10 @@ struct model_return {
     enum payment_review review;
     struct str unreadable;
     uint32_t shard;
-    bool gone;        /* from the list */
-    bool spent;       /* it paid an order after all */
+    bool gone;    /* from the list */
+    bool spent;   /* it paid an order after all */
+    bool is_debt; /* it is a failed refund */
+    char debt_id[KEY_SIZE_MAX];
     int64_t refunded; /* a part of it, says the platform */
     int place;        /* of the state machine's table: it goes through them in order */
     uint64_t

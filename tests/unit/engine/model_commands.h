@@ -132,6 +132,9 @@ int model_return_of(const struct model *m, int order);
 void model_return_settle(struct model *m, int payment, const char *by, int64_t total);
 /* So much of the payment went back, in all, and not all of it. */
 void model_part_returned(struct model *m, int payment, int64_t total);
+/* The entry of the list for the failed refunds of this payment; -1: none. */
+int model_find_debt(const struct model *m, struct str payment);
+void model_list_debt(struct model *m, struct str payment, int order, int64_t amount);
 /* Of parts that went back before format 3. */
 uint32_t model_parts(const struct model *m);
 void model_parts_tell(struct model *m);

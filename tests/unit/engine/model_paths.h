@@ -40,6 +40,8 @@
     X(HOLD_EXTENDED, "payment: extended")                                                          \
     X(ATTEMPT_FORGOTTEN, "payment: forgotten")                                                     \
     X(HOLD_RETURNED, "payment: gone")                                                              \
+    X(REFUND_FAILED, "refund: failed")                                                             \
+    X(DEBT_PAID, "refund: sent again")                                                             \
     X(CLAIM_KEPT, "dispute: claim kept")                                                           \
     X(REVIEW_LOST, "review: lost")                                                                 \
     X(REVIEW_DELETED, "review: deleted")                                                           \

@@ -1,5 +1,6 @@
 /* Refunds that begin at the payment platform. */
 #include "engine/views.h"
+#include "proto/format_rules.h"
 #include "tests/unit/engine/model_commands.h"
 
 #include <stdio.h>
@@ -372,34 +373,70 @@ static int64_t came_again(int64_t was, int64_t now, int64_t before, int64_t amou
     return within(0, was - before, amount) - within(0, now - before, amount);
 }
 
+static bool says(const struct command *c, const char *reason)
+{
+    return str_equal(c->payment_refunded.reason, str_from(reason));
+}
+
+/* Of the money that has come back, the part that is a failed refund. *again: the part that the order gets back. */
+static int64_t failed_part(struct model *m, const struct command *c, const struct model_order *o,
+                           int64_t was, int64_t before, int64_t *again)
+{
+    const struct model_refund_total *t = find_total(m, c->payment_refunded.payment);
+    int64_t fall = came_again(was, c->payment_refunded.amount, before, o->amount);
+    int64_t reported = within(0, was - before, o->amount);
+    *again = within(0, fall < reported - t->claim ? fall : reported - t->claim, o->refunded);
+    if (!format_has_rule(m->format, RULE_FAILED_REFUND_STAYS_OWED) || says(c, "chargeback") ||
+        says(c, "withdrawn")) {
+        return 0;
+    }
+    if (fall <= reported - t->disputed && (says(c, "refund") || *again > t->disputed)) {
+        *again = 0;
+        return within(0, fall, o->refunded);
+    }
+    int64_t failed = within(0, *again - t->disputed, INT64_MAX);
+    *again -= failed;
+    return failed;
+}
+
 static enum result regain_order(struct model *m, const struct command *c, int order, int64_t was,
                                 int64_t before, struct reply *r)
 {
     struct model_order *o = &m->orders[order];
-    int64_t again = came_again(was, c->payment_refunded.amount, before, o->amount);
-    int64_t claim = find_total(m, c->payment_refunded.payment)->claim;
-    int64_t beyond_claim = within(0, was - before, o->amount) - claim;
-    m->reached[PATH_CLAIM_KEPT] += beyond_claim < again;
-    again = within(0, again < beyond_claim ? again : beyond_claim, o->refunded);
+    struct str payment = c->payment_refunded.payment;
+    int64_t again;
+    int64_t failed = failed_part(m, c, o, was, before, &again);
+    m->reached[PATH_CLAIM_KEPT] +=
+        within(0, was - before, o->amount) - find_total(m, payment)->claim <
+        came_again(was, c->payment_refunded.amount, before, o->amount);
     if (strcmp(o->currency, c->payment_refunded.currency) != 0) {
         model_order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
     }
+    int holder = order, events = 0;
+    if (again > 0 && model_plan_regain(m, order, &holder, &events, r) == RESULT_ARCHIVED) {
+        return RESULT_ARCHIVED;
+    }
+    bool has_debt = model_find_debt(m, payment) >= 0;
+    events += failed > 0 ? 1 + has_debt : 0;
+    if (events > 0 && !model_room_beside_margin(m, events)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    if (failed > 0 && !has_debt && model_returns_full(m)) {
+        return model_full(r, LIMIT_RETURNS);
+    }
     if (again > 0) {
-        int holder, events;
-        if (model_plan_regain(m, order, &holder, &events, r) == RESULT_ARCHIVED) {
-            return RESULT_ARCHIVED;
-        }
-        if (!model_room_beside_margin(m, events)) {
-            return RESULT_BACKLOG_FULL;
-        }
         model_regain(m, order, again, c);
         if (holder != order) {
             model_regain(m, holder, 0, c);
         }
     }
+    if (failed > 0) {
+        model_list_debt(m, payment, order, failed);
+    }
     model_order_reply(o, r);
     r->amount = -again;
+    r->failed_amount = failed;
     r->refunded_amount = o->refunded;
     return RESULT_OK;
 }
@@ -466,6 +503,16 @@ static enum result regain(struct model *m, const struct command *c, struct model
         int holder, events = 0;
         enum result first =
             both ? model_plan_regain(m, money.anew, &holder, &events, r) : RESULT_OK;
+        int64_t again;
+        if (both && first == RESULT_OK &&
+            failed_part(m, c, &m->orders[money.anew], was, money.before, &again) > 0) {
+            uint32_t listed = 0;
+            for (int i = 0; i < m->returns_count; i++) {
+                listed += !m->returns[i].gone;
+            }
+            events += 2;
+            first = listed + 2 > m->limits.orders_max ? model_full(r, LIMIT_RETURNS) : RESULT_OK;
+        }
         if (both && first == RESULT_OK) {
             first = regain_listed(m, c, money.listed, t, money.before, events, r);
         }
@@ -503,19 +550,54 @@ static void update_claim(struct model *m, const struct command *c, struct model_
     }
     const struct model_order *o = &m->orders[money.anew >= 0 ? money.anew : money.order];
     int64_t before = money.anew >= 0 ? money.before : 0;
+    int64_t again;
+    int64_t failed = now < was ? failed_part(m, c, o, was, before, &again) : 0;
+    t->claim = within(0, t->claim - failed, INT64_MAX);
     was = within(0, was - before, o->amount);
     now = within(0, now - before, o->amount);
     bool named = str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback"));
     if (now > was && (now > o->refunded || named)) {
         int64_t own = within(0, o->refunded - t->disputed, o->amount);
         t->claim = o->refunded > was ? own : t->claim;
-        bool may_be_won = named || c->payment_refunded.reason.len == 0 || t->disputed > 0;
+        bool may_be_won =
+            named || c->payment_refunded.reason.len == 0 || t->disputed > 0 ||
+            (format_has_rule(m->format, RULE_FAILED_REFUND_STAYS_OWED) && !says(c, "refund"));
         t->disputed = may_be_won ? within(o->refunded, now, o->amount) - own : 0;
     } else if (now < was && now <= t->claim) {
         t->claim = t->disputed = 0;
     } else if (now < was) {
-        t->disputed = within(0, t->disputed - (was - now), INT64_MAX);
+        t->disputed = within(0, t->disputed - (was - now - failed), INT64_MAX);
     }
+}
+
+/* A total that has not fallen pays the debt of failed refunds, as far as the order has recorded no more. */
+static enum result refund_and_pay_debt(struct model *m, const struct command *c, struct reply *r)
+{
+    int debt = model_find_debt(m, c->payment_refunded.payment);
+    if (debt < 0) {
+        return refund_total(m, c, r);
+    }
+    if (!model_room_beside_margin(m, 1)) {
+        return RESULT_BACKLOG_FULL;
+    }
+    struct money money;
+    struct reply unused = {0};
+    (void)find_money(m, c, ORDER_PAID, &money, &unused);
+    int order = money.anew >= 0 ? money.anew : money.order;
+    enum result result = refund_total(m, c, r);
+    if (result != RESULT_OK || order < 0 || model_room(m) <= 0) {
+        return result;
+    }
+    const struct model_return *p = &m->returns[debt];
+    int64_t sent = c->payment_refunded.amount - (money.anew >= 0 ? money.before : 0);
+    int64_t owed = m->orders[order].refunded - within(0, sent, INT64_MAX);
+    if (owed <= 0) {
+        model_return_settle(m, debt, "platform", p->amount);
+        m->reached[PATH_DEBT_PAID]++;
+    } else if (p->amount - owed > p->refunded) {
+        model_part_returned(m, debt, p->amount - owed);
+    }
+    return result;
 }
 
 static enum result apply_total(struct model *m, const struct command *c, struct reply *r)
@@ -532,7 +614,7 @@ static enum result apply_total(struct model *m, const struct command *c, struct 
         update_claim(m, &now, &t);
     }
     enum result result =
-        as_of != 0 && total < t.amount ? regain(m, &now, &t, r) : refund_total(m, &now, r);
+        as_of != 0 && total < t.amount ? regain(m, &now, &t, r) : refund_and_pay_debt(m, &now, r);
     if (as_of == 0 || !newest || (result != RESULT_OK && result != RESULT_NOT_FOUND)) {
         return result;
     }

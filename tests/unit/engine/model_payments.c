@@ -143,7 +143,7 @@ static struct model_event *payment_event(struct model *m, enum event_kind kind,
     v->amount = p->amount;
     memcpy(v->currency, p->currency, 4);
     str_copy(v->payment, sizeof v->payment, p->id);
-    strcpy(v->reason, reason_of(p->why));
+    strcpy(v->reason, p->is_debt ? "REFUND_FAILED" : reason_of(p->why));
     v->paid = p->paid;
     v->payment_order = p->order;
     v->reported = p->reported;
@@ -331,7 +331,7 @@ bool model_payment_is_corrected(const struct model *m, const struct command *c)
     bool fits_now = order >= 0 &&
                     (o->status == ORDER_PENDING_PAYMENT || o->status == ORDER_EXPIRED) &&
                     model_payment_fits(m, o, c);
-    return known >= 0 &&
+    return known >= 0 && !p->is_debt &&
            (same_report(m, p, c) ? (late && (timed_anew || c->payment.accept_late)) || fits_now
                                  : !late);
 }
@@ -390,6 +390,48 @@ static void to_return(struct model *m, const struct command *c, enum result why,
     } else if (refunded > 0) {
         model_part_returned(m, m->returns_count - 1, refunded);
     }
+}
+
+static struct str debt_id(struct str payment, char id[static KEY_SIZE_MAX])
+{
+    uint32_t kept = payment.len + 7 > KEY_SIZE_MAX ? KEY_SIZE_MAX - 7 : payment.len;
+    memcpy(id, payment.ptr, kept);
+    memcpy(id + kept, "-failed", 7);
+    return (struct str){id, kept + 7};
+}
+
+int model_find_debt(const struct model *m, struct str payment)
+{
+    char id[KEY_SIZE_MAX];
+    int listed = find_return(m, debt_id(payment, id));
+    return listed >= 0 && m->returns[listed].is_debt ? listed : -1;
+}
+
+void model_list_debt(struct model *m, struct str payment, int order, int64_t amount)
+{
+    char id[KEY_SIZE_MAX];
+    struct command c = {.key = debt_id(payment, id), .payment.order = m->orders[order].id};
+    int known = model_find_payment(m, c.key);
+    if (known >= 0 && !m->returns[known].is_debt) {
+        return;
+    }
+    if (known >= 0 && m->returns[known].gone) {
+        return_forget(m, &m->returns[known]);
+    } else if (known >= 0) {
+        amount += m->returns[known].amount - m->returns[known].refunded;
+        return_correct(m, known, 0);
+    }
+    c.payment.amount = amount;
+    memcpy(c.payment.currency, m->orders[order].currency, 4);
+    struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
+    v->shard = order_id_shard(c.payment.order);
+    v->payment_order = c.payment.order;
+    describe(v, &c, "REFUND_FAILED");
+    to_return(m, &c, RESULT_ORDER_NOT_PAYABLE, 0);
+    struct model_return *p = &m->returns[m->returns_count - 1];
+    p->is_debt = true;
+    p->id = debt_id(payment, p->debt_id);
+    m->reached[PATH_REFUND_FAILED]++;
 }
 
 uint8_t model_payment_flags(const struct model *m, const struct command *c)
@@ -558,7 +600,8 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     bool corrected = model_payment_is_corrected(m, c);
     bool timed_anew = corrected && m->returns[known].why == RESULT_OK; /* it came too late */
     if (known >= 0 && !spent && !same_report(m, &m->returns[known], c) &&
-        (m->returns[known].why == RESULT_OK || m->returns[known].gone)) {
+        (m->returns[known].why == RESULT_OK || m->returns[known].gone ||
+         m->returns[known].is_debt)) {
         return RESULT_IDEMPOTENCY_KEY_REUSED;
     }
     if (order < 0 && c->payment.order != 0 &&

@@ -110,9 +110,11 @@ static json_t *eligibility_record(const void *item, uint32_t shards)
 
 static const char *outcome_of(const char *reason)
 {
-    return strcmp(reason, "LATE") == 0        ? "refund_due"
-           : strcmp(reason, "NOT_FOUND") == 0 ? "unmatched"
-                                              : "rejected";
+    if (strcmp(reason, "LATE") == 0) {
+        return "refund_due";
+    }
+    bool is_unmatched = strcmp(reason, "NOT_FOUND") == 0 || strcmp(reason, "REFUND_FAILED") == 0;
+    return is_unmatched ? "unmatched" : "rejected";
 }
 
 static json_t *payment_record(const void *item, uint32_t shards)

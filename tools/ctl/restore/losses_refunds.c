@@ -358,8 +358,11 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     bool lost = json_is_true(json_object_get(event, "lost"));
     bool returned = losses_is_type(event, "payment.returned");
     bool in_part = losses_is_type(event, "payment.partially_returned");
+    bool is_debt = strcmp(losses_text(event, "reason"), "REFUND_FAILED") == 0;
     const char *state = ": return it at the payment platform, unless it has been refunded there";
-    if (strcmp(losses_text(event, "review_reason"), "OTHER_HISTORY") == 0) {
+    if (is_debt) {
+        state = ": send the money to the buyer, unless you have done so";
+    } else if (strcmp(losses_text(event, "review_reason"), "OTHER_HISTORY") == 0) {
         state = ", unless the other history took it: check your own records before you return it";
     } else if (losses_text(event, "review_reason")[0] != '\0') {
         state = ", unless it paid one that is gone: check your own records before you return it";
@@ -370,8 +373,8 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
         state = lost ? ", and was returned in part: resend the platform's events"
                      : ", and the platform has reported another refunded total";
     }
-    json_t *row = losses_add(l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL,
-                             "the payment paid no order%s", state);
+    json_t *row = losses_add(l, "payment", id, lost && returned ? LOSS_NONE : LOSS_MANUAL, "%s%s",
+                             is_debt ? "a refund failed" : "the payment paid no order", state);
     losses_set_money(row, json_object_get(event, "paid_amount"),
                      json_object_get(event, "paid_currency"));
     set_returnable_change(row, event, lost);

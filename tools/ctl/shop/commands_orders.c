@@ -312,6 +312,8 @@ static const struct ctl_command rows[] = {
      "amount, were for an order that was cancelled or already paid, or matched no order.\n"
      "The checkout service refunds its own payments, or mails you if it cannot.\n"
      "\n"
+     "A refund that failed at the payment platform is listed too, with the reason REFUND_FAILED.\n"
+     "\n"
      "A payment with a review reason may have paid its order after all. Check your own records\n"
      "before you refund it.",
      "holdfastctl payment list\n",
@@ -333,7 +335,9 @@ static const struct ctl_command rows[] = {
      "payment.refunded. Use it for an event that the platform will not send again, as after a\n"
      "restore. Repeating the command has no effect. It needs an admin credential.\n"
      "\n"
-     "With --as-of, a later report can lower the total, for example after a won dispute.",
+     "With --as-of, a later report can lower the total. Give it the --reason 'chargeback' for a\n"
+     "won dispute, 'refund' for a failed refund that you still owe, or 'withdrawn' for a refund\n"
+     "that the buyer is no longer to get.",
      "holdfastctl payment refunded ch_81 --order 00000G0008041 --total 5.00 --currency EUR --as-of now\n",
      OPERANDS({"PAYMENT", CTL_KEY, NULL, "payment id", .flags = CTL_REQUIRED}), OPTIONS(
        {"total", CTL_U64, "AMOUNT", "sum of all its refunds and chargebacks (such as 4.90)",

@@ -122,6 +122,11 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
     if (rv != CTL_OK) {
         return rv;
     }
+    if (reply.failed_amount > 0) {
+        char money[MONEY_TEXT_SIZE];
+        ctl_say("a refund of %s has failed. It stays recorded, and 'payment list' shows the debt",
+                money_format(reply.failed_amount, reply.currency, money));
+    }
     json_t *record = json_pack("{s:s, s:o, s:I}", "payment_id", payment, "order_id",
                                reply.order != 0 ? ctl_json_order(reply.order) : json_null(),
                                "refunded_amount", (json_int_t)reply.refunded_amount);

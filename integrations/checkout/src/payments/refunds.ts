@@ -100,10 +100,12 @@ export class Refunds {
         return sum(reported ?? []) === report.total
     }
 
+    /** The ledger has the debt of a refund that has come back, so the service withdraws that refund from holdfast. */
     private async send(report: Report): Promise<void> {
+        const withdraws = report.reason === "refund" && report.total < (this.stored.reported?.total ?? 0)
         const outcome = await this.service.holdfast.reportPayment({
             type: "payment.refunded", payment_id: this.payment.id, order_id: this.row.order_id,
-            refunded_amount: report.total, currency: this.payment.currency, reason: report.reason,
+            refunded_amount: report.total, currency: this.payment.currency, reason: withdraws ? "withdrawn" : report.reason,
             as_of: await nextReportTime(this.db, this.row),
         }, this.service.config.holdfast.payment_secret_file.newest)
         if (outcome.outcome === "ignored" && outcome.reason !== "NOT_FOUND") {
