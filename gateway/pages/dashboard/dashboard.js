@@ -35,7 +35,6 @@ async function readSeldom() {
         try {
             seldom[name] = await answer || []
         } catch (trouble) {
-            if (trouble instanceof SignedOut) throw trouble
             if (name === "sinks" && trouble.code === "ARCHIVE_AWAY") seldom.sinks = [] /* PostgreSQL alone knows them */
         }
     }))
@@ -91,34 +90,30 @@ async function refresh() {
         showRights(await whoAmI())
         refreshStock()
         if (round === 0) await learnTime()
-        reading ??= readRest().catch(unlessSignedOut).finally(() => reading = null)
+        reading ??= readRest().catch(() => {}).finally(() => reading = null)
         await (may("GET /v1/cluster") ? showCluster() : showReadiness())
     } catch (trouble) {
-        if (unlessSignedOut(trouble)) showVerdict("stop", "", [trouble instanceof Refusal ? { what: trouble.message } : UNKNOWN])
+        if (trouble instanceof SignedOut) askForKey(trouble.message)
+        else showVerdict("stop", "", [trouble instanceof Refusal ? { what: trouble.message } : UNKNOWN])
     }
     running = false
 }
 
 /* ---- who looks ---- */
 
-function unlessSignedOut(trouble) {
-    if (!(trouble instanceof SignedOut)) return true
-    put($(".wrong"), trouble.message)
-    if (!$(".key").open) $(".key").showModal()
-    return false
+function askForKey(notice) {
+    put($(".wrong"), notice)
+    $(".key").showModal()
 }
 
 $(".key form").onsubmit = () => {
     signIn($(".key input").value.trim())
     $(".key input").value = ""
-    round = 0
     setTimeout(refresh) /* when the dialog is closed */
 }
 $(".key").oncancel = event => event.preventDefault()
-$(".out").onclick = () => {
-    signOut()
-    location.reload()
-}
+$(".out").onclick = () => signOut()
+document.addEventListener("visibilitychange", () => document.hidden || refresh())
 
 /* In narrow windows the search comes first, for the keyboard, too. */
 const narrow = matchMedia("(width < 62rem)")

@@ -1,8 +1,9 @@
 /* Exchange and hand-over: asks for the new articles or the new buyer, then confirms what happens to the units and the money. */
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
+import { askWhichUnits, changeUnits, countShipped, restockChoice, restockFields } from "./meanings.js"
 import { $, count, decimalsOf, list, make, parseAmount, put } from "./parts.js"
-import { change, confirm, showDialog, tell } from "./question.js"
+import { confirm, showDialog, tell } from "./question.js"
 
 const SINGLE_UNITS_MAX = 10 /* with more units, one choice stands for a whole order line */
 const NAMED_LINES_MAX = 8
@@ -29,11 +30,7 @@ export async function askForShipped(order, givenBack, sale) {
     const unclear = heldLines(order).filter(held => held.shipped > 0 && held.shipped < held.quantity && isPartlyGiven(held))
     if (unclear.length === 0) return {}
     const shipped = articlesOf(unclear.map(line => ({ sku: line.sku, quantity: line.shipped })), sale)
-    const options = [["unshipped", "Those that have not been shipped"], ["shipped", "Those that were shipped"]]
-    const answer = await confirm("Shipped or not?", `The order is partly shipped: ${shipped} so far.`, "Continue",
-        { label: "Which units does the buyer give up?", options })
-    if (!answer) return null
-    return answer === "shipped" ? { shipped: true } : {}
+    return askWhichUnits(`The order is partly shipped: ${shipped} so far.`)
 }
 
 /* Gives the new buyer, which can be empty, or null after Go back. */
@@ -108,17 +105,19 @@ export async function exchange(order, name, sum) {
     const { lines, user } = chosen, paid = order.status === "paid", handsOver = user !== "" && user !== order.user_id
     const givesBack = held.some(h => (lines.find(line => line.sku === h.sku)?.quantity ?? 0) < h.quantity)
     if (!givesBack && !handsOver) return await tell("Nothing was changed", "Choose another article or another buyer.") && ""
-    const which = await askForShipped(order, without(held, lines), sale)
+    const givenBack = without(held, lines), which = await askForShipped(order, givenBack, sale)
     if (!which) return ""
+    const hasShipped = countShipped(order, givenBack, which.shipped) > 0
+    const label = hasShipped ? "What becomes of the units that come back? The buyer may still have them." : "What becomes of the units that come back?"
+    const choice = paid && givesBack ? restockChoice(label, hasShipped ? undefined : "yes") : undefined
     const priceOf = all => all.reduce((total, line) => total + (line.unit_price ?? prices.get(line.sku) ?? 0) * line.quantity, 0)
     const difference = priceOf(lines) - priceOf(held), waives = paid && difference > 0
     const loss = handsOver ? `${order.user_id} loses ${articlesOf(held, sale)}. ` : ""
-    const changes = givesBack && isLong(lines) ? `, with ${articlesOf(without(lines, held), sale)} instead of ${articlesOf(without(held, lines), sale)}` : ""
-    const restock = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${articlesOf(lines, sale)}${changes}. ${aboutMoney(order, sale, difference, sum)}`,
-        waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over",
-        paid && givesBack ? { label: "What becomes of the units that come back?", options: [["yes", "On sale again"], ["no", "Not for sale again"]] } : undefined)
-    const done = restock && await change(`Exchange ${name}`, `/v1/orders/${order.order_id}/exchange`,
-        { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restock === "no" && { restock: false },
+    const changes = givesBack && isLong(lines) ? `, with ${articlesOf(without(lines, held), sale)} instead of ${articlesOf(givenBack, sale)}` : ""
+    const answer = await confirm(`Exchange ${name}?`, `${loss}${handsOver ? user : "The buyer"} gets a new order for ${articlesOf(lines, sale)}${changes}. ${aboutMoney(order, sale, difference, sum)}`,
+        waives ? `Waive ${sum(difference)} and exchange` : givesBack ? "Exchange" : "Hand over", choice)
+    const done = answer && await changeUnits(`Exchange ${name}`, `/v1/orders/${order.order_id}/exchange`,
+        { ...givesBack && { lines }, ...handsOver && { user_id: user }, ...waives && { waive_difference: true }, ...restockFields(choice, answer),
             ...which })
     return done && { order_id: done.order_id, text: `${name} is exchanged for ${done.order_id}.`
         + (done.refunded_now > 0 ? ` ${refundAdvice(order, sale).after(sum(done.refunded_now))}` : "") + deductionText(done, sum) }

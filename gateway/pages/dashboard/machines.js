@@ -25,8 +25,8 @@ async function moveLeader(c) {
         await tell("No other node can become the leader", "The new leader must be a voting node that is ready.")
         return
     }
-    const to = await confirm("Move the leader?", "Orders are delayed by about 0.1 s. No order is lost.", "Move", { label: "To", options: ready })
-    if (to) await change("Move the leader", "/v1/cluster/leader", { node_id: Number(to) }, "PUT")
+    const to = await confirm("Move the leader?", "Orders are delayed by about 0.1 s. No order is lost.", "Move", { label: "To", options: ready, preselected: ready[0][0] })
+    if (to) await change("Move the leader", "/v1/cluster/leader", { node_id: Number(to) }, { method: "PUT" })
 }
 
 /* ---- events on their way ---- */

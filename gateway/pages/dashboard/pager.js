@@ -1,12 +1,11 @@
 /* Shows a list of the API one page at a time, with buttons for the previous and the next page.
  *
  * The API's pages can be short or empty when matches are rare, so one page here can take several requests. */
-import { ask, Refusal, SignedOut } from "./api.js"
+import { ask, Refusal } from "./api.js"
 import { make, number, put, sentence, show } from "./parts.js"
 
-/* Returns a sentence for the user. A lost sign-in is left to the next round, which asks for the key. */
+/* Returns a sentence for the user. */
 export function describeFailure(failure) {
-    if (failure instanceof SignedOut) return ""
     if (!(failure instanceof Refusal)) return "The gateway does not respond."
     if (failure.code === "ARCHIVE_AWAY") return "This list is incomplete until PostgreSQL is back."
     return sentence(failure.message)

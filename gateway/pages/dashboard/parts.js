@@ -1,7 +1,14 @@
 /* Building blocks: nodes of the page, and times, sums and amounts as people read them.
  *
  * What people wrote, such as a sale's title, becomes text, never HTML. */
-export const $ = selector => document.querySelector(selector)
+const page = document.body
+export const $ = selector => page.querySelector(selector)
+
+/* Takes everything out of the document, including open dialogs. Code that is still running changes the detached nodes. */
+export function clearPage() {
+    document.body = document.createElement("body")
+    document.title = "holdfast"
+}
 
 export function make(name, properties = {}, ...children) {
     const e = Object.assign(document.createElement(name), properties)

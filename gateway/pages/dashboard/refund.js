@@ -2,13 +2,14 @@
 import { ask } from "./api.js"
 import { refundAdvice } from "./checkout.js"
 import { articleOf, articlesOf, askForShipped, deductionText, heldLines, isLong, unitsOf } from "./exchange.js"
-import { $, decimalsOf, make, parseAmount, put } from "./parts.js"
+import { askWhichUnits, changeUnits, countShipped, restockChoice, restockFields } from "./meanings.js"
+import { $, count, decimalsOf, make, parseAmount, put } from "./parts.js"
 import { change, confirm, showDialog, tell } from "./question.js"
 
 /* The units that left the stock with the order's last refund. */
 export const restockableLines = order => order.lines.filter(line => line.restockable > 0).map(line => ({ sku: line.sku, quantity: line.restockable }))
 
-/* Gives {lines, amount, goodwill}, or null after Go back. money: {left, decimals, sum}; without it, no amount is asked for. */
+/* Gives {lines, amount, goodwill}, or null after Go back. money: {left, decimals, sum, mayKeepFee}; without it, no amount is asked for. */
 async function choose(title, offered, sale, money) {
     const d = $(".refund"), field = d.querySelector(".amount input"), goodwill = d.querySelector(".goodwill input")
     const inputs = offered.map(line => make("input", { type: "number", required: true, min: 0, max: line.quantity, value: line.quantity }))
@@ -23,7 +24,7 @@ async function choose(title, offered, sale, money) {
         else if (units === 0 && !amount && !(all && amount === undefined)) problem = money ? "Choose units, or enter an amount." : "Choose units."
         field.setCustomValidity(money ? problem : "")
         inputs[0]?.setCustomValidity(money ? "" : problem)
-        if (all) field.placeholder = money?.sum(money.left) ?? ""
+        if (all && money) field.placeholder = `${money.mayKeepFee ? "Up to " : ""}${money.sum(money.left)}`
         else field.placeholder = units > 0 ? "Their price, less discounts" : ""
     }
     function chooseNoUnits() {
@@ -45,18 +46,25 @@ async function choose(title, offered, sale, money) {
     d.oninput = validate
     validate()
     d.querySelector("div > [type=button]").onclick = () => d.close() /* Enter in a field continues */
-    return await showDialog(d) ? { lines: chosenLines(), amount: chosenAmount(), goodwill: goodwill.checked } : null
+    if (!await showDialog(d)) return null
+    const amount = chosenAmount(), lines = chosenLines()
+    /* An order that gives back all its money cannot keep its units, except as goodwill. */
+    const endsOrder = lines.length === 0 && amount === money.left && !goodwill.checked
+    return { lines: endsOrder ? offered.map(({ sku, quantity }) => ({ sku, quantity })) : lines, amount, goodwill: goodwill.checked }
 }
 
-/* What a choice means: the request without `restock`, the amount if it is known, and the sentence for the question. */
-function plan({ lines, amount, goodwill }, held, sale, { left, sum }) {
+/* What a choice means: the request without `restock` and `shipped`, the amount if it is known, and the sentence for the question. */
+function plan({ lines, amount, goodwill }, held, sale, { left, sum, mayKeepFee }) {
     if (goodwill) return { body: { amount, goodwill }, amount, text: `The buyer gets ${sum(amount)} back as goodwill, and keeps the units.` }
     const all = unitsOf(lines) === unitsOf(held)
-    if (all && (amount ?? left) === left) return { body: {}, amount: left, text: `The order ends, and the buyer gets ${sum(left)} back.` }
-    if (lines.length === 0) {
-        const units = amount === left ? "The order ends, and its units do not go back on sale." : "The units do not change."
-        return { body: { amount }, amount, text: `The buyer gets ${sum(amount)} back. ${units}` }
+    if (all && amount === undefined && mayKeepFee) {
+        return { body: { lines }, text: `The buyer loses ${articlesOf(lines, sale)}, and gets at most the remaining ${sum(left)} back.` }
     }
+    if (all && (amount ?? left) === left) {
+        const stated = lines.length > 0 ? { lines, amount } : { amount }
+        return { body: amount === undefined ? {} : stated, amount: left, text: `The order ends, and the buyer gets ${sum(left)} back.` }
+    }
+    if (lines.length === 0) return { body: { amount }, amount, text: `The buyer gets ${sum(amount)} back. The units do not change.` }
     let back = "at most their price back, less discounts"
     if (amount !== undefined) back = `${amount > 0 ? sum(amount) : "no money"} back`
     return { body: { lines, amount }, amount, text: `The buyer loses ${articlesOf(lines, sale)}, and gets ${back}.` }
@@ -66,18 +74,22 @@ function plan({ lines, amount, goodwill }, held, sale, { left, sum }) {
 export async function refund(order, name, sum, sale) {
     const first = order.paid_with ? await ask(`/v1/orders/${order.paid_with}`).catch(() => null) : order
     if (!first) return await tell("Nothing was changed", `Order ${order.paid_with}, which has the payment, cannot be read now. Try again.`) && ""
-    const money = { left: first.amount - first.refunded_amount, decimals: decimalsOf(order.currency, sale?.currency_decimals), sum }
-    const paid = order.status === "paid", held = paid ? heldLines(order) : []
+    const paid = order.status === "paid", held = paid ? heldLines(order) : [], left = first.amount - first.refunded_amount
+    /* Only the cluster knows whether units went back for less than their price. */
+    const mayKeepFee = left > 0 && held.length > 0 && first.lines.some(line => line.refunded > 0)
+    const money = { left, decimals: decimalsOf(order.currency, sale?.currency_decimals), sum, mayKeepFee }
     const chosen = paid ? await choose(`Refund ${name}`, held, sale, money) : { lines: [] }
     if (!chosen) return ""
     const which = await askForShipped(order, chosen.lines, sale)
     if (!which) return ""
     const { body, amount, text } = plan(chosen, held, sale, money), units = unitsOf(chosen.lines)
     const sentences = [text, amount !== 0 && refundAdvice(order, sale).before, held.length === 0 && "The order holds no units."]
-    const label = `What becomes of the ${units === 1 ? "unit" : `${units} units`}?`
-    const answer = await confirm(`Refund ${name}?`, sentences.filter(Boolean).join(" "), amount === undefined ? "Refund" : `Refund ${sum(amount)}`,
-        units > 0 ? { label, options: [["no", "Not for sale again"], ["yes", "On sale again"]] } : undefined)
-    const done = answer && await change(`Refund ${name}`, `/v1/orders/${order.order_id}/refund`, { ...body, ...which, restock: answer === "yes" })
+    const shipped = countShipped(order, chosen.lines, which.shipped)
+    const mixed = shipped > 0 && shipped < units ? ` This includes ${count(shipped, "shipped unit")}, which the buyer may still have.` : ""
+    const label = `What becomes of the ${units === 1 ? "unit" : `${units} units`}?${mixed}`
+    const choice = units > 0 ? restockChoice(label, shipped === units ? "no" : undefined) : undefined
+    const answer = await confirm(`Refund ${name}?`, sentences.filter(Boolean).join(" "), amount === undefined ? "Refund" : `Refund ${sum(amount)}`, choice)
+    const done = answer && await changeUnits(`Refund ${name}`, `/v1/orders/${order.order_id}/refund`, { ...body, ...which, ...restockFields(choice, answer) }, money)
     return done && `${name} is ${done.status === "refunded" ? "refunded" : "partly refunded"}. `
         + (done.refunded_now > 0 ? refundAdvice(order, sale).after(sum(done.refunded_now)) : "No money goes back.") + deductionText(done, sum)
 }
@@ -88,6 +100,7 @@ export async function restock(order, name, sale) {
     if (!chosen) return ""
     const articles = articlesOf(chosen.lines, sale)
     const sure = await confirm(`Restock ${name}?`, `This puts ${articles} back on sale immediately. No money goes back.`, "Restock")
-    const done = sure && await change(`Restock ${name}`, `/v1/orders/${order.order_id}/refund`, { lines: chosen.lines, amount: 0, restock: true })
+    const questions = { shipped: () => askWhichUnits("The order was partly shipped.", "Which units go back on sale?") }
+    const done = sure && await change(`Restock ${name}`, `/v1/orders/${order.order_id}/refund`, { lines: chosen.lines, amount: 0, restock: true }, { questions })
     return done && `Back on sale: ${articles}.`
 }

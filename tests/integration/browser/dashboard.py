@@ -16,7 +16,7 @@ import urllib.parse
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
-from selenium.webdriver.support.ui import WebDriverWait
+from selenium.webdriver.support.ui import Select, WebDriverWait
 
 import harness
 from buyers import PATIENCE_S, browser, check_log
@@ -404,8 +404,8 @@ def test_figures_go_on_after_go_back(driver):
     """Whoever does not pause the sale after all sees what happens in it. The button keeps the focus, also if its sale moves."""
     with dashboard(driver, sale("now", "open", 1)) as gateway:
         driver.find_element(By.CSS_SELECTOR, ".sale button").click()
-        assert not driver.find_element(By.CSS_SELECTOR, ".ask select").is_displayed(), "there is nothing to choose"
-        driver.find_element(By.CSS_SELECTOR, ".ask button[value='']").click()
+        assert not driver.find_elements(By.CSS_SELECTOR, ".ask select"), "there is nothing to choose"
+        driver.find_element(By.CSS_SELECTOR, ".ask button:not(.go)").click()
         focused = "return document.activeElement.ariaLabel"
         eventually(driver, lambda: driver.execute_script(focused) == "Pause now…", "the focus does not come back")
         gateway.sales[0]["offers"][0].update(available=40, sold=60)
@@ -514,6 +514,7 @@ def test_orders(driver):
         eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €129.00", "the refund is not confirmed")
         assert "the buyer gets €129.00 back. holdfast moves no money" in text_of(driver, ".ask p")
         assert text_of(driver, ".ask label").startswith("What becomes of the 2 units?")
+        Select(driver.find_element(By.CSS_SELECTOR, ".ask select")).select_by_value("no")
         press_with_keys(driver, "Refund €129.00")
         eventually(driver, lambda: "Now refund €129.00" in text_of(driver, ".find p"), "nobody says that it is done")
         assert gateway.changed.pop() == ("/v1/orders/0C4M7A1C00R02/refund", {"restock": False})
@@ -543,6 +544,7 @@ def test_question_right_after_go_back(driver):
         go_back_and_press(driver, ".refund", "Refund")
         press_with_keys(driver, "Continue")
         eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €129.00", "the refund is not confirmed")
+        Select(driver.find_element(By.CSS_SELECTOR, ".ask select")).select_by_value("no")
         press_with_keys(driver, "Refund €129.00")
         eventually(driver, lambda: "Now refund €129.00" in text_of(driver, ".find p"), "nobody says that it is done")
         assert [path for path, _ in gateway.changed] == ["/v1/orders/0C4M7A1C00R01/cancel", "/v1/orders/0C4M7A1C00R02/refund"]

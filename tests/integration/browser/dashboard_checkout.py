@@ -80,7 +80,7 @@ def check_dashboard(driver):
     assert question.endswith("The checkout service makes the refund at Stripe."), question
     wait_for_result(driver, "The checkout service refunds €18.00 at Stripe. Do not refund it yourself")
     choose(driver, "Refund…")
-    assert confirm(driver, "Refund €12.00").endswith("The checkout service makes the refund at Stripe.")
+    assert confirm(driver, "Refund", "no").endswith("The checkout service makes the refund at Stripe.")
     wait_for_result(driver, "The checkout service refunds €12.00 at Stripe. Do not refund it yourself")
 
 

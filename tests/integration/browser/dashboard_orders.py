@@ -1,4 +1,5 @@
 """Support exchanges and refunds orders in the dashboard of a real gateway: extras, a payment under way, and parts.
+The page asks where a request has two meanings, and forgets everything when its key is gone.
 
 Usage: dashboard_orders.py BUILD
 """
@@ -15,6 +16,7 @@ from buyers import browser, check_log
 from cluster import Cluster
 from dashboard import eventually, press_with_keys, resize, text_of
 from processes import wait
+from programs import api_keys_text, write_private
 
 LABEL = "<b>Voucher</b>"
 
@@ -94,7 +96,7 @@ def check_refused_refund(driver, c):
     choose(driver, "Refund…", "1", "0")
     eventually(driver, lambda: text_of(driver, ".ask .go") == "Refund €0.00", "nothing is asked")
     c.ctl("order", "refund", order, "--restock")
-    confirm(driver, "Refund €0.00")
+    confirm(driver, "Refund €0.00", "no")
     eventually(driver, lambda: text_of(driver, ".ask h2") == f"Refund {order}: nothing was changed", "the refusal is not shown")
     assert "already been refunded" in confirm(driver, "OK")
     found, sku = c.ctl_json("order", "get", order), c.ctl_json("sku", "get", "seat")
@@ -172,7 +174,7 @@ def check_exchanges(driver, c):
     driver.find_element(By.LINK_TEXT, third).click()
     wait_for_card(driver, third, "paid")
     choose(driver, "Refund…")
-    confirm(driver, "Refund €42.70")  # the rest of the first payment
+    assert "the remaining €42.70" in confirm(driver, "Refund", "no")  # of the first payment
     wait_for_card(driver, third, "refunded")
     assert "Now refund €42.70" in text_of(driver, ".find p")
 
@@ -234,6 +236,120 @@ def check_priced_cart(driver, c):
     assert held() == [("adult", 3, 2000)]
 
 
+def check_two_meanings(driver, c):
+    """No answer is preselected, and the cluster's refusal becomes the question."""
+    def buy_caps():
+        order = c.ctl_json("order", "place", "shop", "--user", "lou", "--line", "cap=2", "--price", "cap=30.00")["order_id"]
+        c.ctl("order", "pay", order)
+        look_up(driver, order, "paid")
+        return order
+
+    def answer(title, button, choice):
+        eventually(driver, lambda: text_of(driver, ".ask h2").startswith(title), f"nobody asks “{title}”")
+        driver.find_element(By.CSS_SELECTOR, ".ask .go").click()
+        assert driver.find_element(By.CSS_SELECTOR, ".ask select").is_displayed(), "it continues without an answer"
+        confirm(driver, button, choice)
+
+    def exchange_one_cap():
+        driver.find_element(By.CSS_SELECTOR, ".found [aria-label^=Exchange]").click()
+        eventually(driver, lambda: driver.find_element(By.CLASS_NAME, "exchange").is_displayed(), "nothing can be chosen")
+        _, sku, price = driver.find_elements(By.CSS_SELECTOR, ".exchange p input")
+        sku.send_keys("adult")
+        price.send_keys("30" + Keys.ENTER)
+
+    def expect_caps(result, available, shipped):
+        wait_for_result(driver, result)
+        sku = c.ctl_json("sku", "get", "cap")
+        assert (sku["available"], sku["shipped"]) == (available, shipped), sku
+
+    c.raise_format()
+    c.stage.put_sku("cap", 20)
+    # All the money ends the order, although no units were chosen.
+    buy_caps()
+    choose(driver, "Refund…", "0", "60")
+    answer("Refund", "Refund €60.00", "yes")
+    expect_caps("is refunded", 20, 0)
+
+    # The card does not show the shipment.
+    c.ctl("order", "ship", buy_caps(), "--line", "cap=1")
+    exchange_one_cap()
+    confirm(driver, "Exchange")
+    answer("Shipped or not?", "Continue", "shipped")
+    answer("On sale again?", "Continue", "no")
+    expect_caps("is exchanged", 18, 0)
+
+    order = buy_caps()
+    c.ctl("order", "ship", order)
+    look_up(driver, order, "paid")
+    eventually(driver, lambda: "Shipped" in facts(driver), "the shipment is not shown")
+    exchange_one_cap()
+    answer("Exchange", "Exchange", "yes")
+    expect_caps("is exchanged", 17, 1)
+
+    c.ctl("order", "ship", order := buy_caps(), "--line", "cap=1")
+    look_up(driver, order, "paid")
+    eventually(driver, lambda: "Shipped" in facts(driver), "the shipment is not shown")
+    choose(driver, "Refund…", "1", "27")
+    answer("Shipped or not?", "Continue", "unshipped")
+    answer("Refund", "Refund €27.00", "yes")
+    expect_caps("Now refund €27.00", 16, 2)
+    choose(driver, "Refund…")
+    confirm(driver, "Refund")
+    expect_caps("Now refund €30.00", 16, 1)  # The fee stays kept.
+
+    c.ctl("order", "refund", buy_caps(), "--amount", "30.00")
+    choose(driver, "Refund…", "1", "")
+    answer("Refund", "Refund", "yes")
+    eventually(driver, lambda: text_of(driver, ".ask h2") == "How much goes back now?", "no amount is asked for")
+    assert "paid €30.00 for these units, and has already got €30.00 back" in text_of(driver, ".ask p")
+    field = driver.find_element(By.CSS_SELECTOR, ".ask input")
+    assert field.get_property("value") == "" and field.get_property("validationMessage")
+    assert not (found := axe.findings(driver) if axe.is_there() else []), found
+    field.send_keys("0" + Keys.ENTER)
+    expect_caps("No money goes back", 15, 1)
+    check_log(driver, "status of 409")
+
+
+def sign_in(driver, key):
+    eventually(driver, lambda: driver.execute_script("return document.querySelector('.key')?.open"), "no key is asked for")
+    driver.find_element(By.CSS_SELECTOR, ".key input").send_keys(key + Keys.ENTER)
+
+
+def check_lost_access(driver, c):
+    """Nothing of a buyer stays in the document, its dialogs, its title or its address."""
+    key = c.stage.keys["admin"]
+    order = c.ctl_json("order", "place", "show", "--user", "kim-private", "--line", "child")["order_id"]
+    c.ctl("order", "pay", order)
+
+    def set_role(role):
+        write_private(c.stage.path("api-keys"), api_keys_text({"viewer": "another-key", **({role: key} if role else {})}))
+        c.stage.gateway.reload()
+
+    def page():
+        return driver.execute_script("""const values = [...document.querySelectorAll("input")].map(input => input.value)
+            return [document.documentElement.outerHTML, location.href, ...values].join()""")
+
+    def sign_out():
+        driver.execute_script("document.querySelector('.out').click()")
+
+    for lose_access, shown in ((sign_out, "Sign in to holdfast"), (lambda: set_role(None), "does not know this API key"),
+                               (lambda: set_role("backend"), "Sign out"), (lambda: set_role("warehouse"), "programme")):
+        set_role("admin")
+        driver.execute_script("sessionStorage.clear()")
+        driver.get("about:blank")
+        driver.get(c.stage.url("admin") + "/dashboard#overview")
+        sign_in(driver, key)
+        eventually(driver, lambda: "Child" in text_of(driver, ".sales"), "nothing is shown")
+        look_up(driver, order, "paid")
+        driver.find_element(By.CSS_SELECTOR, ".found button").click()
+        eventually(driver, lambda: order in text_of(driver, ".refund h2"), "nothing is asked")
+        assert "kim-private" in page() and "#overview" in page()
+        lose_access()
+        eventually(driver, lambda: not re.search(f"kim-private|{order}|#overview", page()), "the page is not cleared")
+        eventually(driver, lambda shown=shown: shown in driver.execute_script("return document.body.innerText"), shown)
+    check_log(driver, "DOM] Password forms", "status of 401", "status of 403", "status of 501")  # 501: no PostgreSQL
+
+
 def main(build):
     with Cluster(build, nodes=1) as c, browser() as driver:
         c.stage.wait_ready()
@@ -246,8 +362,7 @@ def main(build):
               "--offer", "child=1200", "--offer", "programme=500,max=4", "--pending-payment-timeout", "3d")
         resize(driver, 1440, "light")
         driver.get(c.stage.url("admin") + "/dashboard")
-        eventually(driver, lambda: driver.find_element(By.CSS_SELECTOR, ".key input").is_displayed(), "no key is asked for")
-        driver.find_element(By.CSS_SELECTOR, ".key input").send_keys(c.stage.keys["support"] + Keys.ENTER)
+        sign_in(driver, c.stage.keys["support"])
         eventually(driver, lambda: "Child: 100 left" in text_of(driver, ".sales"), "an offer with parts is not listed")
         assert text_of(driver, ".sale .parts") == "7 left"
         check_log(driver, "DOM] Password forms")
@@ -260,6 +375,8 @@ def main(build):
         check_long_cart(driver, c)
         check_priced_cart(driver, c)
         check_log(driver, "favicon")
+        check_two_meanings(driver, c)
+        check_lost_access(driver, c)
     print("ok")
 
 

@@ -198,7 +198,7 @@ def check_partly_shipped_order(driver, cluster):
     sku.send_keys(BULK[0])
     price.send_keys("9" + Keys.ENTER)
     confirm(driver, "Continue", "shipped")
-    confirm(driver, "Exchange")
+    confirm(driver, "Exchange", "yes")
     wait_for_card(driver, cluster.wait("the exchange", lambda: cluster.ctl_json("order", "get", order)["replaced_by"]), "paid")
     assert facts(driver)["Shipped"] == "mug"
 
