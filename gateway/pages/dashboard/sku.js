@@ -23,7 +23,7 @@ let current = null
 
 function renderFacts(sku) {
     const facts = [...FIGURES.map(figure => [figure.name, figure.of(sku)]), ["Sold", sku.sold], ["Shipped", sku.shipped],
-        ["Received", sku.received], ["Low at", sku.low_units]]
+        ["Received", sku.received], ["To restock", sku.to_restock], ["Low at", sku.low_units]]
     return make("dl", {}, ...facts.filter(([, units]) => units !== undefined).map(([name, units]) =>
         make("div", {}, make("dt", { textContent: name }), make("dd", { textContent: formatUnits(units) }))))
 }
