@@ -209,6 +209,9 @@ static void judge_refusals(struct judgement *j, const struct cluster_view *v)
             leader->history_hold ? "the cluster is on hold"
                                  : "the hold was overruled, and units can be sold twice");
     }
+    if (leader->start_hold) {
+        add(j, "the cluster is on hold: " ADVICE_START_HOLD);
+    }
     if (leader->unrecorded_strays) {
         add(j, "PostgreSQL has not yet recorded all changes since the rollback: wait until this "
                "line is gone before you stop the nodes");
@@ -231,7 +234,8 @@ static bool has_majority(const struct cluster_view *v)
 bool cluster_takes_orders(const struct cluster_view *v)
 {
     return v->leader != NULL && has_majority(v) && v->leader->on_hold_since_ms == 0 &&
-           !v->leader->history_hold && !v->leader->disk_low && !limit_refuses(v->leader);
+           !v->leader->history_hold && !v->leader->start_hold && !v->leader->disk_low &&
+           !limit_refuses(v->leader);
 }
 
 static uint64_t room_of(const struct cluster_member *m, const char *limit)
@@ -431,6 +435,8 @@ const char *cluster_judge(const struct cluster_view *v, cluster_problem_cb tell,
            : v->leader->on_hold_since_ms != 0
                ? "degraded: on hold after a restore, new orders are refused"
            : v->leader->history_hold ? "degraded: on hold after a rollback, new orders are refused"
+           : v->leader->start_hold
+               ? "degraded: on hold until PostgreSQL can be compared, new orders are refused"
            : v->leader->disk_low
                ? "degraded: the leader's disk is nearly full, new orders are refused"
            : limit_refuses(v->leader) ? "degraded: a limit is reached, new orders are refused"

@@ -708,10 +708,11 @@ NOT_NOW = (
                   "still work.",
             solution="An administrator must [free disk space](../operations/disks.md). Retry after `Retry-After` with "
                      "the same key."),
-    Problem("ON_HOLD", 503, "Selling has not resumed after a restore", fields=(RETRY_BY_HAND,),
+    Problem("ON_HOLD", 503, "Selling has not resumed after an outage", fields=(RETRY_BY_HAND,),
             cause="The cluster was restored from a backup, and an administrator has not [resumed selling](restore-losses.md) "
                   "yet. Or its nodes were [rolled back](../operations/rollback.md), for example to a disk snapshot. "
-                  "The request was not executed. Reads and most changes by staff "
+                  "Or the whole cluster has [started without PostgreSQL](../operations/rollback.md#the-hold-after-a-start). "
+                  "The request was not executed. Reads and some changes by staff "
                   "[still work](../operations/backup-and-restore.md#during-the-hold), but shipments and the warehouse's "
                   "counts do not.",
             solution="Retry after `Retry-After` with the same key. Payment platforms do this automatically. Keep a parcel "

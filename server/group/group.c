@@ -66,7 +66,7 @@ static void apply_hook(void *ctx, uint64_t index, uint64_t term, const void *dat
     bool tells_time = batch.leader_time_ms > before_ms; /* during a hold, only after hold_end */
     bool fresh = tells_time && term == g->term && g->role != REPLICA_LEADER && g->leader_id != 0;
     if (fresh || (ours && tells_time)) {
-        two_histories_note_selling(g->histories);
+        two_histories_note_selling(g->histories, index);
     }
     if (was_on_hold && !hold_is_on(g)) {
         log_info("the hold has ended: orders are accepted");
@@ -500,6 +500,9 @@ int group_join(struct group *g, struct group_state *state)
         return -1;
     }
     g->replica = state->replica;
+    struct replica_info info;
+    replica_get_info(g->replica, &info);
+    g->loaded_index = info.last_index;
     checkpoint_driver_init(&g->checkpoints, g->loop, g->engine, g->replica, g->store,
                            &g->config.checkpoints);
     return 0;

@@ -106,11 +106,13 @@ struct group {
     uint64_t term, leader_id;
     uint64_t applied_index;      /* log index */
     uint64_t commands_index;     /* the entries after it, up to applied_index, held no commands */
+    uint64_t loaded_index;       /* the last entry that was on the disk when the node started */
     uint64_t applied_bytes;      /* of batches, since the node started */
     uint64_t transfer_ms;        /* when it was last tried to give leadership away */
     bool removed;                /* this node is no member any more */
     uint64_t hold_released_term; /* hold.c's own: the term in which this leader may end the hold */
     bool has_history_hold;       /* two_histories.c's own: this leader keeps the cluster on hold */
+    bool has_start_hold;         /* likewise, until it has compared the histories */
     bool
         doubts_database; /* likewise: the first server is not known to have this cluster's history */
 

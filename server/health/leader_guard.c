@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "server/group/group.h"
+#include "server/group/holds/two_histories.h"
 #include "server/health/peer_survey.h"
 #include "server/health/postgres_reach.h"
 #include "server/health/slowness.h"
@@ -61,6 +62,7 @@ static void survey_cb(void *ctx, uint64_t id, const Holdfast__NodeStatusResult *
 {
     struct leader_guard *g = ctx;
     struct replica_member member;
+    two_histories_note_peer(g->group->histories, m);
     if (m->ready && !m->draining && !m->disk_low &&
         replica_get_member(g->group->replica, id, &member) && member.role == REPLICA_VOTER &&
         g->candidates_count < ARRAY_COUNT(g->candidates)) {
@@ -113,7 +115,9 @@ void leader_guard_tick(struct leader_guard *g, uint64_t now_ms, bool is_leaving)
     measure(g, now_ms);
     postgres_reach_tick(&g->reach, g->group, now_ms);
     bool leads = g->group->role == REPLICA_LEADER && g->group->ready && !is_leaving;
-    if (!leads || !(g->slowness.starved.holds || postgres_reach_is_in_doubt(&g->reach))) {
+    bool needs_peers = g->slowness.starved.holds || postgres_reach_is_in_doubt(&g->reach) ||
+                       two_histories_needs_peers(g->group->histories);
+    if (!leads || !needs_peers) {
         peer_survey_rest(g->survey);
         g->candidates_count = 0;
     } else if (peer_survey_tick(g->survey, now_ms)) {

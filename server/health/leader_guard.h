@@ -7,6 +7,8 @@
  * Leadership does not come straight back either: the successor must have disk space (disk_guard.h), and a leader that
  * writes to PostgreSQL never hands over to a node that cannot.
  *
+ * The same survey tells a leader that has just started whether a peer has kept running (two_histories.h).
+ *
  * Everything runs on the loop's thread. */
 #ifndef SERVER_LEADER_GUARD_H
 #define SERVER_LEADER_GUARD_H

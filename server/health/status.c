@@ -271,10 +271,10 @@ static void write_engine(const struct group *g, struct text *t)
         snprintf(labels, sizeof labels, "result=\"%s\"", result_code((enum result)r));
         metrics_sample_u64(t, "holdfast_orders_total", labels, s.results[r]);
     }
-    gauge(
-        t, "holdfast_on_hold",
-        "1 while a cluster that was restored from a backup or rolled back has not resumed selling.",
-        hold_is_on(g));
+    gauge(t, "holdfast_on_hold",
+          "1 while the cluster does not sell after a restore, a rollback, or a start without "
+          "PostgreSQL.",
+          hold_is_on(g));
     gauge(t, "holdfast_orders", "Orders in memory.", s.orders);
     gauge(t, "holdfast_reservations_active", "Orders awaiting payment.", s.orders_pending);
     counter(t, "holdfast_reservations_expired_total", "Reservations that expired unpaid.",

@@ -153,6 +153,9 @@ static uint8_t describe(const struct node *n, const Holdfast__Request *r, char *
         } else if (n->group->has_history_hold) {
             action = AUDIT_CLUSTER_RESUME;
             snprintf(about, size, "despite two histories");
+        } else if (n->group->has_start_hold) {
+            action = AUDIT_CLUSTER_RESUME;
+            snprintf(about, size, "without comparing with PostgreSQL");
         }
         break;
     case HOLDFAST__REQUEST__BODY_DATABASE_SET:

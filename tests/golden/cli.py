@@ -128,9 +128,10 @@ class Run:
         (self.folder / "servers").write_text(f"second {self.postgres.database(self.folder.name + '4')}\n")
 
     def install(self) -> None:
-        """Makes the configuration of node 1 an installation in $dir/lost, as `recover --dir` expects it."""
+        """Makes the configuration of node 1 an installation in $dir/lost, as `recover --dir` expects it. Its data is lost."""
         (self.folder / "lost").mkdir()
         settings = (self.folder / "node1.ini").read_text().replace("election-timeout = 10s", "election-timeout = 100ms")
+        shutil.rmtree(re.search(r"^data-dir = (.*)", settings, re.MULTILINE)[1])
         programs.write_private(self.folder / "lost/node.ini", settings)
         programs.write_private(self.folder / "lost/ctl.ini", self.fill(cli_script.CTL.format(url=self.url)))
 

@@ -168,10 +168,8 @@ class Drill(Conductor):
         self.wait_for_buyers("ON_HOLD", "OK")
 
     def settle_losses(self) -> None:
-        self.seen.update(resumed_at=self.history.now(), resumed_by_adopt=False)
         if self.has_log or self.has_postgres:
-            adopted = self.ctl("persist", "adopt", self.snapshot, "--cluster-id", self.stand.id, "--yes", *self.database)
-            self.seen["resumed_by_adopt"] = adopted["selling"]
+            self.ctl("persist", "adopt", self.snapshot, "--cluster-id", self.stand.id, "--yes", *self.database)
         listed = self.stand.ctl("cluster", "resume", "--dry-run", "-o", "json", *self.database)
         self.seen.update(losses=json.loads(listed.stdout), warning=listed.stderr)
         self.shell([row["command"] for row in self.seen["losses"] if row["command"] is not None])
@@ -181,10 +179,9 @@ class Drill(Conductor):
             "offers": self.ctl("sale", "get", drill_rush.RUSH)["offers"]}
 
     def resume(self) -> None:
-        if not self.seen["resumed_by_adopt"]:
-            self.wait_for_buyers("ON_HOLD", "OK")
-            self.seen["resumed_at"] = self.history.now()
-            self.ctl("cluster", "resume", "--yes", *self.database)
+        self.wait_for_buyers("ON_HOLD", "OK")
+        self.seen["resumed_at"] = self.history.now()
+        self.ctl("cluster", "resume", "--yes", *self.database)
         self.history.fault("disaster", "all", "end")
         self.wait_for_buyers("OK", "SALE_PAUSED")
         self.seen["resumed"] = True

@@ -57,7 +57,7 @@ groups:
         expr: holdfast_on_hold == 1 and holdfast_is_leader == 1
         labels: {severity: page}
         annotations:
-          summary: "The cluster was restored or rolled back, and accepts no orders until its losses are settled"
+          summary: "The cluster accepts no orders after a restore, a rollback, or a start without PostgreSQL"
       - alert: HoldfastDiskLow
         expr: holdfast_disk_low == 1
         labels: {severity: page}

@@ -15,7 +15,14 @@ static bool propose_reason(struct group *g, enum hold_reason reason)
 
 bool hold_is_on(const struct group *g)
 {
-    return g->has_history_hold || engine_hold(g->engine) != HOLD_REASON_NONE;
+    return g->has_history_hold || g->has_start_hold || engine_hold(g->engine) != HOLD_REASON_NONE;
+}
+
+/* The engine does not know the hold after a start, so it would give a waiting line any unit that a command frees. */
+static bool only_restricts_or_records(enum command_kind kind)
+{
+    return kind == COMMAND_SALE_PAUSE || kind == COMMAND_CREDENTIAL_REVOKE ||
+           kind == COMMAND_NOTE || kind == COMMAND_DIGEST_MARK;
 }
 
 /* A shipment permits a parcel to leave, and the cluster may have forgotten that the order was shipped or refunded. */
@@ -36,6 +43,9 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
 {
     if (!hold_is_on(g)) {
         return true;
+    }
+    if (g->has_start_hold) {
+        return by_staff && only_restricts_or_records(c->kind);
     }
     /* A lost exchange takes the units that were withheld for it. During the hold, no buyer can take them first. */
     bool reserves = c->kind == COMMAND_ORDER_PLACE || c->kind == COMMAND_ORDER_REPLACE ||

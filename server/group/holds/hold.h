@@ -9,6 +9,9 @@
  *     counts     none by the warehouse
  *     time       batches carry the time at which the hold began
  *
+ * A leader also keeps a hold of its own after a start of the whole cluster, until it has compared the histories. The state never
+ * has that hold, so staff can then only pause a sale or revoke a credential.
+ *
  * An operator ends the hold with `cluster resume`, which calls hold_end.
  *
  * Failure modes: leadership is lost before the end is committed: the next leader keeps the hold. */

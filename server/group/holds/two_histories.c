@@ -14,15 +14,16 @@
 
 #define STRAYS_RETRY_MS 2000
 
-enum state { FOLLOWING, SELLING, CONFIRMING, HELD, OVERRULED };
+enum state : uint8_t { FOLLOWING, UNVERIFIED, START_HOLD, SELLING, CONFIRMING, HELD, OVERRULED };
 
 struct two_histories {
     struct group *group;
     enum state state;
     enum persist_history history; /* as of the last tick */
     uint64_t sold_ms;             /* when a leader last advanced the cluster's time, or 0 */
-    uint64_t wait_until_ms;       /* for the first comparison */
-    uint64_t stored_ms;           /* when the hold was last proposed */
+    int64_t seen_selling_ms; /* the cluster time of the last such entry since the start, or 0 */
+    uint64_t wait_until_ms;  /* for the first comparison */
+    uint64_t stored_ms;      /* when the hold was last proposed */
 
     struct replica_read confirmation;
     uint64_t confirming_term; /* of the confirmation under way, or 0 */
@@ -69,6 +70,7 @@ static void enter(struct two_histories *h, enum state state)
     h->state = state;
     h->has_unrecorded_strays = is_split;
     g->has_history_hold = state == HELD;
+    g->has_start_hold = state == START_HOLD;
     for (size_t i = 0; i < g->config.postgres->count; i++) {
         stray_writer_destroy(h->strays[i].writer);
         h->strays[i].writer =
@@ -97,6 +99,55 @@ static void begin_hold(struct two_histories *h)
     log_error("the cluster is on hold: " ADVICE_TWO_HISTORIES);
 }
 
+/* ---- after a start of the whole cluster ---- */
+
+static bool is_unverified(const struct two_histories *h)
+{
+    return h->state == UNVERIFIED || h->state == START_HOLD;
+}
+
+static void end_start_hold(struct two_histories *h, const char *reason)
+{
+    if (h->state == START_HOLD) {
+        log_info("orders are accepted again: %s", reason);
+    }
+    enter(h, SELLING);
+}
+
+static void verify_start(struct two_histories *h)
+{
+    struct group *g = h->group;
+    if (h->history == PERSIST_HISTORY_OTHER) {
+        enter(h, CONFIRMING);
+    } else if (h->history == PERSIST_HISTORY_SAME) {
+        end_start_hold(h, "PostgreSQL has the same history");
+    } else if (h->state == UNVERIFIED && uv_now(g->loop) >= h->wait_until_ms) {
+        enter(h, START_HOLD);
+        hold_begin(g);
+        log_warn("the cluster is on hold: " ADVICE_START_HOLD);
+    }
+}
+
+bool two_histories_needs_peers(const struct two_histories *h)
+{
+    return is_unverified(h);
+}
+
+/* This leader's time has not advanced since its start. A peer that saw a later time has entries that this leader has forgotten,
+ * and one that saw only a much earlier time was cut off, and cannot know. */
+void two_histories_note_peer(struct two_histories *h, const Holdfast__NodeStatusResult *peer)
+{
+    int64_t own_ms = engine_time_ms(h->group->engine);
+    bool saw_the_end = peer->seen_selling_ms != 0 && peer->seen_selling_ms <= own_ms &&
+                       peer->seen_selling_ms >= own_ms - TWO_HISTORIES_WAIT_MS;
+    if (is_unverified(h) && saw_the_end) {
+        h->wait_until_ms = 0;
+        end_start_hold(h, "another node has kept running");
+    }
+}
+
+/* ---- leading ---- */
+
 void two_histories_lead(struct two_histories *h)
 {
     const struct group *g = h->group;
@@ -107,6 +158,9 @@ void two_histories_lead(struct two_histories *h)
     update_history(h);
     if (engine_has_rollback_hold(g->engine)) {
         begin_hold(h);
+    } else if (h->seen_selling_ms == 0 && engine_initialized(g->engine) && !is_restored(g) &&
+               h->history != PERSIST_HISTORY_SAME) {
+        enter(h, UNVERIFIED);
     } else {
         enter(h, SELLING);
     }
@@ -117,11 +171,18 @@ void two_histories_follow(struct two_histories *h)
     enter(h, FOLLOWING);
 }
 
-void two_histories_note_selling(struct two_histories *h)
+void two_histories_note_selling(struct two_histories *h, uint64_t index)
 {
-    h->sold_ms = uv_now(h->group->loop);
-    if (h->state == HELD && hold_is_released(h->group)) {
+    const struct group *g = h->group;
+    h->sold_ms = uv_now(g->loop);
+    /* After a rollback, an entry from the disk can have the term of the current leader. */
+    if (index > g->loaded_index) {
+        h->seen_selling_ms = engine_time_ms(g->engine);
+    }
+    if (h->state == HELD && hold_is_released(g)) {
         enter(h, OVERRULED);
+    } else if (h->state == START_HOLD && hold_is_released(g)) {
+        enter(h, SELLING);
     }
 }
 
@@ -174,6 +235,10 @@ void two_histories_tick(struct two_histories *h, uint64_t now_ms)
         return;
     }
     update_history(h);
+    if (is_unverified(h)) {
+        verify_start(h);
+        return;
+    }
     /* A restore's hold that is about to end cannot take the place of this one. */
     bool is_resuming = is_restored(g) && hold_is_released(g);
     /* Neither an overruled hold nor one within a restore's hold is in the state, so they end when the histories agree. */
@@ -196,7 +261,7 @@ void two_histories_tick(struct two_histories *h, uint64_t now_ms)
 bool two_histories_is_undecided(const struct two_histories *h)
 {
     if (h->state != SELLING) {
-        return h->state == CONFIRMING;
+        return h->state == CONFIRMING || h->state == UNVERIFIED;
     }
     if (h->history == PERSIST_HISTORY_PENDING) {
         return uv_now(h->group->loop) < h->wait_until_ms;
@@ -209,6 +274,8 @@ void two_histories_put_status(const struct two_histories *h, Holdfast__NodeStatu
     status->two_histories = h->state == HELD || h->state == OVERRULED;
     status->history_hold = h->state == HELD;
     status->unrecorded_strays = h->has_unrecorded_strays;
+    status->start_hold = h->state == START_HOLD;
+    status->seen_selling_ms = h->seen_selling_ms;
 }
 
 struct two_histories *two_histories_create(struct group *g)

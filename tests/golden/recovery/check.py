@@ -131,7 +131,7 @@ def test_snapshot(recording, server):
         expect_hold(c, recording, "backup")
         c.ctl("migrate", "up")
         c.ctl("persist", "adopt", snapshot, "--cluster-id", c.id, "--dry-run")
-        c.ctl("persist", "adopt", snapshot, "--cluster-id", c.id, "--keep-hold", "--confirm", c.id)
+        c.ctl("persist", "adopt", snapshot, "--cluster-id", c.id, "--confirm", c.id)
         settle_and_sell(c, recording, save_losses(c))
 
 

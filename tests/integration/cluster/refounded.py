@@ -14,7 +14,7 @@ import uuid
 import harness
 from cluster import Cluster
 from clusters.persisting import wait_persisted
-from holdfastctl import REFUSED
+from holdfastctl import REFUSED, UNREACHABLE, USAGE
 from private_pg import PrivatePostgres
 from processes import children
 from clusters.unstarted import nodes
@@ -188,6 +188,11 @@ def test_database_remembers():
             set_aside(c)
             node.start().process.wait_for("waits for 'holdfastctl cluster init'")
             done = c.ctl(*init, status=REFUSED, says=(f"holds the history of cluster {c.id}", "holdfastctl snapshot restore"))
+            unchecked = "can tell whether this cluster has existed before"
+            c.ctl(*init[:-1], f"host={server.dir}/nowhere", status=UNREACHABLE, says=unchecked)
+            c.ctl(*init[:-2], status=USAGE, says=unchecked)
+            server.sql("CREATE ROLE guest LOGIN")
+            c.ctl(*init[:-1], f"{url} user=guest", status=REFUSED, says=unchecked)
             assert node.status()["progress"] == "waiting", done
 
             node.kill()

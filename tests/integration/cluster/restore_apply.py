@@ -378,7 +378,11 @@ class Applied(restore_losses.Losses):
         self.wait_persisted()
         self.restore()
         self.cluster.ctl("cluster", "resume", "--yes", "--no-postgres")
-        return self.adopt()["losses"]
+        self.cluster.ctl("cluster", "resume", "--dry-run", *self.postgres, status=REFUSED, says="persist adopt")
+        adopted = self.adopt()
+        self.assertTrue(adopted["selling"])
+        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), adopted["losses"])
+        return adopted["losses"]
 
     def allowance(self):
         offer, = self.cluster.ctl_json("sale", "get", "S")["offers"]

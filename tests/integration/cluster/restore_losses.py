@@ -185,6 +185,7 @@ class Losses(unittest.TestCase):
         self.assertEqual(self.cluster.ctl_json("sku", "get", "A")["available"], 1)
         self.cluster.ctl("audit", *self.postgres)
         self.cluster.ctl("cluster", "resume", says="not on hold")
+        self.assertEqual(self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres), adopted["losses"])
         self.assertLessEqual({"persist.adopt", "cluster.resume"}, {e["action"] for e in self.cluster.ctl_json("audit-log")})
 
     def run_each(self, losses):
@@ -1449,7 +1450,7 @@ class Losses(unittest.TestCase):
         self.pay(pair, 500)
         self.save()
         self.restore()
-        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--keep-hold", "--yes", *self.postgres)
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
 
         exported_at = self.cluster.node(1).status()["time"]
         disputed_at = self.cluster.node(1).status()["time"]
@@ -1494,15 +1495,19 @@ class Losses(unittest.TestCase):
         self.cluster.ctl_json("backup", "restore", folder, self.backup, "--index", index, *self.postgres)
         self.assert_adoption_keeps_hold("was rebuilt")
 
-    def test_selling_resumes_if_nothing_is_lost(self):
+    def test_the_hold_stays_although_no_loss_is_known(self):
+        """The last order may have reached neither the backup nor PostgreSQL."""
         self.cluster.shop("S", "A", units=3)
         unpaid = self.order("a")
         self.save()
         self.wait_audit_log()  # its last entries are in the backup, so they are no losses
         self.restore()
-        self.assert_on_hold(unpaid)
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--keep-hold", "--yes", *self.postgres,
+                         status=USAGE, says="leave it out")
         adopted = self.adopt()
-        self.assertEqual((adopted["selling"], adopted["losses"]), (True, []))
+        self.assertEqual((adopted["selling"], adopted["losses"]), (False, []))
+        self.assert_on_hold(unpaid)
+        self.resume()
         self.assertEqual(self.sellable(), 2)
 
     def test_adoption_without_the_cluster_is_finished_by_resume(self):

@@ -25,7 +25,7 @@ def check_shipments(shop: rollback.Shop) -> None:
         host.ctl("order", "ship", first)
         rollback.persist(host)
     rollback.roll_back(host, disk, with_backup=True)
-    with rollback.database_away(shop), host.running():
+    with rollback.selling_unchecked(shop, host):
         shipped, parcel_lost, waiting = (rollback.place(host, user) for user in ("cy", "dan", "eve"))
         for order in second, shipped, parcel_lost, waiting:
             host.ctl("order", "pay", order)

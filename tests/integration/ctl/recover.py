@@ -27,7 +27,7 @@ from own_mounts import unshare_mounts
 from private_pg import PrivatePostgres, psql
 from processes import wait
 from served_host import SMALL_NODE, Serve
-from skips import require_postgres
+from skips import require_postgres, require_program
 
 CTL = programs.path(harness.build(), "holdfastctl")
 PLAIN = Holdfastctl(CTL)  # without a context
@@ -155,11 +155,18 @@ class Shop:
         assert self.state() == before, f"a refusal changed something: {says}"
 
 
-def with_mount(mount, host, backup):
+def with_mount(mount, host, backup, *more):
     """Runs recover in a mount namespace, after a shell command."""
     return subprocess.run(["unshare", *unshare_mounts(), "sh", "-c", f'{mount} && exec "$@"', "-", host.holdfastctl,
-                           *host.words(backup)], env=clean_environment(), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+                           *host.words(backup, *more)], env=clean_environment(), stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
+
+
+def give_up_old_node(shop, backup):
+    """The old node has later orders, so recover refuses. Returns the option that it offers for giving them up."""
+    says = "start the old nodes that are intact"
+    shop.refuses(backup, says)
+    return re.search(r"(--index) (\d+)", PLAIN.ctl(*shop.host.words(backup), status=FAILURE, says=says).stderr).groups()
 
 
 def damaged_copy(backup, pattern):
@@ -207,7 +214,7 @@ def check_the_question(shop, backup):
         assert process.wait() == FAILURE and not (host.dir / "recover.json").exists()
 
 
-def check_refusals(shop, backup):
+def check_refusals(shop, backup, state):
     host = shop.host
     shop.refuses("nowhere", "No such file")
     os.mkdir("empty")
@@ -230,12 +237,12 @@ def check_refusals(shop, backup):
     (host.dir / "node.ini").write_text(node.replace("member = 1=", "listen-raft = :7001\nlisten-node = :7101\nmember = 2="))
     shop.refuses(backup, "node 1 is not among the members")
     (host.dir / "node.ini").write_text(node.replace("member = ", "member = 2=10.0.0.2:7002/10.0.0.2:7102, "))
-    host.recover(backup, "--dry-run", says=f"set this on every host first: {re.search('(?m)^member = .*', node)[0]}\n")
+    host.recover(backup, "--dry-run", *state, says=f"set this on every host first: {re.search('(?m)^member = .*', node)[0]}\n")
     (host.dir / "node.ini").write_text(node)
     record = {"holdfast_recover": 1, "request": "", "members": "", "index": 1, "first_index": 511 * GAP,
               "cluster_id": str(uuid.uuid4()), "from_cluster_id": str(uuid.uuid4())}
     (host.dir / "recover.json").write_text(json.dumps(record))
-    shop.refuses(backup, "no order IDs are left", "--dry-run")
+    shop.refuses(backup, "no order IDs are left", "--dry-run", *state)
     (host.dir / "recover.json").unlink()
     shop.refuses(shutil.copytree(backup, host.dir / "data/copy"), "which recover moves aside")
     shutil.rmtree(host.dir / "data/copy")
@@ -247,10 +254,9 @@ def check_refusals(shop, backup):
     for mount in f"mount -t tmpfs -o size=1m none {host.dir}/data", "mount -t tmpfs -o size=4k none empty && cd empty":
         done = with_mount(mount, host, backup)
         assert done.returncode == FAILURE and "is too full" in done.stdout, done.stdout
-    plan = host.recover(backup, "--dry-run", says="log entries more than the backup")
+    plan = host.recover(backup, "--dry-run", *state)
     assert any("move the old data aside" in step["action"] for step in plan), plan
     assert shop.state() == before
-    check_the_question(shop, backup)
 
 
 def check_export(host):
@@ -259,6 +265,21 @@ def check_export(host):
     rows = PLAIN.ctl_json("config", "export", "host.config", "--config-dir", host.dir, "--passphrase-file", "passphrase")
     assert {row["path"] for row in rows} == {str(path) for path in (host.dir, *host.dir.iterdir())
                                              if path.name not in ("data", "backup")}, rows
+
+
+def check_copy_off_the_host(backup):
+    """The manual's command, with a local destination, leaves the copy complete when the backup has been emptied."""
+    require_program("rsync")
+    source, destination = pathlib.Path(shutil.copytree(backup, "mirrored")).resolve(), pathlib.Path("off-host").resolve()
+    command = re.search(r"^rsync .*?[^\\]$", (harness.ROOT / "docs/operations/deploy.md").read_text(), re.M | re.S)[0]
+    assert command.count("backup.example:") == 1, command
+    command = command.replace("/var/lib/holdfast-backup", str(source)).replace("backup.example:", f"{destination}/")
+    destination.mkdir()
+    subprocess.run(["sh", "-ec", command], check=True, capture_output=True)
+    shutil.rmtree(source)
+    source.mkdir()
+    subprocess.run(["sh", "-ec", command], check=True, capture_output=True)
+    PLAIN.ctl("backup", "verify", min(destination.iterdir()))
 
 
 def test_refusals_and_losses(shop):
@@ -275,10 +296,13 @@ def test_refusals_and_losses(shop):
         check_export(host)
         host.recover(backup, status=FAILURE, says=("is still running", "nothing was changed"))
     old_id = host.option("cluster-id")
-    check_refusals(shop, backup)
+    state = give_up_old_node(shop, backup)
+    check_refusals(shop, backup, state)
+    check_the_question(shop, complete)  # After that copy, the node has only logged the time.
+    check_copy_off_the_host(complete)
 
     # A mount point cannot be renamed, so its content goes one level deeper.
-    done = with_mount(f"mount --bind {host.dir}/data {host.dir}/data", host, backup)
+    done = with_mount(f"mount --bind {host.dir}/data {host.dir}/data", host, backup, *state)
     assert done.returncode == 0, done.stdout
     summary = done.stdout[done.stdout.index("\nCLUSTER"):]
     assert "off sale: 5\n" in summary and summary.count("\n") <= SCREEN_LINES, summary
@@ -287,7 +311,7 @@ def test_refusals_and_losses(shop):
     assert not list(pathlib.Path().glob(".holdfast-*"))
     with host.running():
         assert host.available() == UNITS - len(kept) - len(lost)
-        again = host.recover(backup)
+        again = host.recover(backup, *state)
         assert (again["state"], again["cluster_id"]) == ("on_hold", host.option("cluster-id")), again
         assert again["losses"]["held_back"]["order"] == len(lost), again
         host.resume()
@@ -300,7 +324,7 @@ def test_refusals_and_losses(shop):
     advice = PLAIN.ctl(*host.words(backup), status=FAILURE, says="the last recovery has created").stderr
     psql(shop.url, re.search("ALTER SCHEMA .*", advice)[0])
     shop.refuses(damaged_copy(backup, "*.dump"), "cannot fill it")
-    host.recover(backup, "--dry-run", says=("warning: the backup is of cluster", "a newer backup"))
+    host.recover(backup, "--dry-run", status=FAILURE, says=("warning: the backup is of cluster", "a newer backup", "old node"))
 
     # Only the backup knows the orders after the chosen state.
     earlier = host.recover(complete, "--index", again["index"])
@@ -336,7 +360,7 @@ def test_killed_in_each_step(shop):
 
     # A recovery that was given up does not decide which state a later one restores.
     psql(shop.url, "CREATE SCHEMA holdfast")
-    host.recover(backup, status=FAILURE, says=("DROP SCHEMA holdfast", "failed at step"))
+    host.recover(backup, *give_up_old_node(shop, backup), status=FAILURE, says=("DROP SCHEMA holdfast", "failed at step"))
     PLAIN.ctl("setup", "--dir", host.dir, "--yes", status=FAILURE, says="repeat holdfastctl recover")
     psql(shop.url, "DROP SCHEMA holdfast")
     shutil.rmtree(backup)
@@ -434,6 +458,7 @@ def test_several_servers(shop):
         host.ctl("audit", "--wait", "60s")
     known = [order for order in psql(b, "SELECT holdfast.order_id_text(id) FROM holdfast.orders").split() if order in lost]
 
+    shutil.rmtree(host.dir / "data")
     shop.lose_database()
     host.recover(before_the_move, status=FAILURE, says="put the database aside on every server")
     shop.lose_database()

@@ -38,6 +38,14 @@ def database_away(shop):
     shop.server.sql(f"ALTER DATABASE {shop.name} ALLOW_CONNECTIONS true")
 
 
+@contextlib.contextmanager
+def selling_unchecked(shop, host):
+    """PostgreSQL is away at the start, and an operator overrules the hold."""
+    with database_away(shop), host.running():
+        host.ctl("cluster", "resume", "--no-postgres", "--yes")
+        yield
+
+
 def place(host, user, sku="A"):
     return host.ctl_json("order", "place", "s", "--user", user, "--line", sku)["order_id"]
 
@@ -178,7 +186,7 @@ def sell_in_both(shop):
         host.ctl("sku", "adjust", "B", "+1")
         persist(host)
     roll_back(host, disk, with_backup=True)
-    with database_away(shop), host.running():
+    with selling_unchecked(shop, host):
         host.ctl("order", "cancel", first)
         host.ctl("order", "pay", second)
         buy(host, "bob", "żaneta", "dan")
@@ -254,7 +262,7 @@ def test_reused_order_ids(shop):
     while not first.keys() & second.keys():  # Empty log entries can take the place of an order.
         roll_back(host, disk, with_backup=False)
         second = {}
-        with database_away(shop), host.running():
+        with selling_unchecked(shop, host):
             while max(second, default="") < max(first):
                 user = f"b{len(second)}"
                 second[place(host, user, "B")] = user
@@ -289,7 +297,7 @@ def test_last_units_sold_twice(shop):
         buy_both("ann")
         persist(host)
     roll_back(host, disk, with_backup=True)
-    with database_away(shop), host.running():
+    with selling_unchecked(shop, host):
         buy_both("bob")
         host.copy_backup("followed")
     lacking = {"A": 1, "B": 1}
@@ -319,7 +327,7 @@ def paid_in_both(shop, *, with_backup):
         persist(host)
         host.copy_backup("complete")
     roll_back(host, disk, with_backup=with_backup)
-    with database_away(shop), host.running():
+    with selling_unchecked(shop, host):
         pay(twice, "second")
         pay(same, "same")
         host.ctl("order", "refund", same, "--amount", "0.30")
@@ -420,7 +428,7 @@ def test_several_servers(shop):
         buy(host, ann, carl)
         persist(host)
     roll_back(host, disk, with_backup=True)
-    with database_away(shop), database_away(other), host.running():
+    with database_away(other), selling_unchecked(shop, host):
         buy(host, dan, bob)
     with host.running():
         wait_for_advice(host)

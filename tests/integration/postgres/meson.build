@@ -72,6 +72,10 @@ endforeach
 test('postgres-unmigrated', system_python, args: [files('unmigrated.py'), meson.project_build_root()],
   depends: [holdfastd, holdfast_relay, holdfastctl], suite: 'cluster', timeout: 300)
 
+# The whole cluster starts while the database is down.
+test('postgres-start-hold', system_python, args: [files('start_hold.py'), meson.project_build_root()],
+  depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)
+
 # It fails over to a copy that lacks the newest orders.
 test('postgres-lost', system_python, args: [files('postgres_lost.py'), meson.project_build_root()],
   depends: [holdfastd, holdfastctl], suite: 'cluster', timeout: 300)

@@ -155,6 +155,8 @@ def test_events_max_is_raised():
             fill_with_unpaid_orders("second")
             cluster.ctl("status", status=None, says="to raise the limit, configure a higher value")
             restart(64)
+            cluster.wait_ready()
+            cluster.ctl("cluster", "resume", "--no-postgres", "--yes")
             cluster.wait("the limit goes up again", lambda: events_max() == 64)
             assert fill_with_unpaid_orders("third") >= 14
             restart(16)

@@ -83,6 +83,8 @@ def test_postgres_is_away(server: PrivatePostgres) -> None:
     with cluster("--postgres-url", nowhere) as c:
         sell(c)
     with Old(BUILD, OLD_DATA, options=["--postgres-url", nowhere]) as c:
+        c.wait("the raise", lambda: in_force(c) == RELEASED)
+        c.ctl("cluster", "resume", "--no-postgres", "--yes")
         check_new_work(c)
 
 

@@ -71,7 +71,7 @@ class Shop:
         self.stack.callback(self.cluster.close)
         self.cluster.restore(self.backup)
         self.cluster.start_all()
-        self.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--keep-hold", "--yes", *self.postgres)
+        self.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
         return self.list_losses()
 
     def list_losses(self) -> Rows:

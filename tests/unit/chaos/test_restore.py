@@ -63,7 +63,7 @@ class Run:
                         "payments": [], "denylist": [{"user_id": "bot"}], "offers": [{"sku": "A", "unit_price": 300}]}
         self.final = {
             "survives": "postgres", "saved_at": 5, "backup_index": 10, "destroyed_at": 100, "resumed_at": 200,
-            "resumed_by_adopt": False, "warning": "", "denied": ["bot"], "settled": self.settled,
+            "warning": "", "denied": ["bot"], "settled": self.settled,
             "events": [event("order.placed", 11, LOST, "pending_payment", 3),
                        event("order.paid", 12, KEPT, "paid", 2, payment="p1"),
                        event("order.paid", 13, LOST, "paid", 3, payment="p2"),
@@ -99,7 +99,6 @@ CORRUPTIONS = [
     ("hold", "got ON_HOLD", lambda r: r.calls.pop("held payment")),
     ("hold", "during the hold", lambda r: r.settled["orders"].append(order(NEW, "pending_payment", 1))),
     ("hold", "cannot know", lambda r: r.final.update(survives="neither")),
-    ("hold", "without a confirmation", lambda r: r.final.update(survives="log", resumed_by_adopt=True)),
     ("losses", "call 2 ", lambda r: r.settled["orders"].pop(0)),
     ("losses", "call 11 ", lambda r: r.rows.pop("order")),
     ("losses", "call 11 ", lambda r: r.rows["order"]["order"]["lines"][0].update(quantity=2)),

@@ -9,7 +9,7 @@ before the restore began, so the product's list of losses is only ever the thing
     saved_at                      when `snapshot save` began, if it was used (all times are those of the history)
     events, denied                PostgreSQL's outbox, and the users whose denial was in its audit log
     destroyed_at                  earlier answers are the old cluster's, and later ones the restored cluster's
-    resumed_at, resumed_by_adopt  when the command began that ended the hold, and whether it was `persist adopt`
+    resumed_at                    when `cluster resume` began
     losses, warning               the output of `cluster resume --dry-run`
     settled                       orders, payments to refund, denylist and offers after the listed commands
     orders, audit                 the end, after the crowd has bought the rest
@@ -77,9 +77,6 @@ class Before:
         self.in_doubt += [c for c in traced if c.op in ("exchange", "refund") and c.get("order") in torn]
         unknown = (set(later) - set(traced)) | set(self.in_doubt)
         self.known = [c for c in self.acknowledged if c not in unknown]
-        # If `persist adopt` has ended the hold, payments have arrived before the restored orders were read.
-        self.paid_since = [c for c in case.history.calls if c.op == "pay" and final["resumed_by_adopt"] and
-                           (c.t_ret is None or c.t_ret > final["resumed_at"])]
 
     def in_backup(self, call: Call) -> bool:
         index = index_of_order(call.said("order")) if call.said("order") else call.index
@@ -117,15 +114,12 @@ def check_hold(case: Case, result: Result) -> None:
     for op in ("place", "pay"):
         if not any(call.op == op and call.code == "ON_HOLD" for call in calls):
             result.wrong(f"no call of the kind {op} got ON_HOLD")
-    for order in () if final["resumed_by_adopt"] else final["settled"]["orders"]:
+    for order in final["settled"]["orders"]:
         is_listed = "paid_with" in order  # a listed command repeats an exchange
         if index_of_order(order["order_id"]) > final["backup_index"] and not is_listed:
             result.wrong(f"order {order['order_id']} was placed during the hold")
-    if final["survives"] in ("log", "neither"):
-        if final["resumed_by_adopt"]:
-            result.wrong("PostgreSQL was lost, but selling resumed without a confirmation")
-        if "cannot know" not in final["warning"]:
-            result.wrong(f"PostgreSQL was lost, but `cluster resume` does not say what it cannot know: {final['warning']!r}")
+    if final["survives"] in ("log", "neither") and "cannot know" not in final["warning"]:
+        result.wrong(f"PostgreSQL was lost, but `cluster resume` does not say what it cannot know: {final['warning']!r}")
 
 
 # ---- losses ----
@@ -146,7 +140,7 @@ class Settled:
         self.prices = {offer["sku"]: offer["unit_price"] for offer in state["offers"]}
         self.rows = {(row["kind"], row["id"]): row for row in before.final["losses"]}
         self.later: dict[str, list[Call]] = collections.defaultdict(list)  # the calls for each order that may have survived
-        for call in (*before.known, *before.in_doubt, *before.paid_since):
+        for call in (*before.known, *before.in_doubt):
             self.later[call.get("order")].append(call)
         self.reasons = {word.rstrip(";") for row in before.final["losses"] if row["kind"] == "stock_change"
                         for word in row["description"].split()}

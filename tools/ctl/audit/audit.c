@@ -246,6 +246,9 @@ static void check_hold(struct audit *a)
     if (response->node_status->two_histories) {
         audit_verdict(a, "restore", "-", AUDIT_WRONG, ADVICE_TWO_HISTORIES);
     }
+    if (response->node_status->start_hold) {
+        audit_verdict(a, "restore", "-", AUDIT_WRONG, "the cluster is on hold: " ADVICE_START_HOLD);
+    }
     if (response->node_status->on_hold_since_ms != 0) {
         audit_verdict(
             a, "restore", "-", AUDIT_WRONG,

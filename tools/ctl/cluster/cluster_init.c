@@ -41,6 +41,7 @@ struct survey {
     uint64_t last_index; /* the largest */
     uint32_t format;     /* in force at the leader */
     bool lacks_database; /* likewise */
+    bool uses_database;  /* some node has a postgres-url */
     uint8_t cluster_id[LINK_CLUSTER_ID_SIZE];
 };
 
@@ -120,6 +121,7 @@ static enum ctl_exit look(struct ctl *ctl, struct survey *s)
         response = ask_alone(ctl, members[i].node_address);
         if (response != NULL && response->node_status != NULL) {
             judge(s, l, response->node_status);
+            s->uses_database = s->uses_database || response->node_status->persister_configured;
         } else {
             snprintf(l->obstacle, sizeof l->obstacle,
                      "does not respond: start it, or check its address and root key");
@@ -221,20 +223,54 @@ static void print(struct ctl *ctl, const struct survey *s, bool created)
     }
 }
 
-/* Only a cluster that has begun writes its id into a database, so an interrupted init leaves none there. */
-static bool has_written(struct ctl *ctl, const struct ctl_servers *databases, const char *cluster)
+/* Returns false after saying why if the database has a schema whose cluster ID cannot be read. */
+static bool read_writer(PGconn *c, char writer[static CTL_CLUSTER_SIZE])
 {
-    char writer[CTL_CLUSTER_SIZE] = "";
-    for (size_t i = 0; i < databases->known.count && strcmp(writer, cluster) != 0; i++) {
-        PGconn *c = postgres_connect(ctl, databases->known.items[i].url, CONNECT_READ);
-        if (c != NULL) {
-            servers_read_cluster(c, writer);
-            PQfinish(c);
-        } else {
-            ctl_say("warning: cannot check whether this cluster has existed before");
-        }
+    static const char exists_sql[] =
+        "SELECT FROM pg_catalog.pg_tables WHERE schemaname = 'holdfast' AND tablename = 'cluster'";
+    writer[0] = '\0';
+    int rows = postgres_value(c, exists_sql, nullptr, nullptr, 0);
+    if (rows > 0) {
+        rows = postgres_value(c, "SELECT cluster_id FROM holdfast.cluster", nullptr, writer,
+                              CTL_CLUSTER_SIZE);
     }
-    return strcmp(writer, cluster) == 0;
+    if (rows < 0) {
+        ctl_say("cannot read holdfast.cluster: %s", postgres_error(c));
+    }
+    return rows >= 0;
+}
+
+static enum ctl_exit refuse_unchecked(enum ctl_exit status)
+{
+    ctl_say("only PostgreSQL can tell whether this cluster has existed before: no new cluster was "
+            "created");
+    ctl_hint("the same command with a --postgres-url that can read the nodes' database. For a "
+             "cluster without a database, remove postgres-url from every node");
+    return status;
+}
+
+/* Only a cluster that has begun writes its id into a database, so an interrupted init leaves none there. */
+static enum ctl_exit check_written(struct ctl *ctl, const struct survey *s,
+                                   const struct ctl_servers *databases, const char *cluster,
+                                   bool *has_written)
+{
+    if (databases->known.count == 0 && s->uses_database) {
+        return refuse_unchecked(CTL_USAGE);
+    }
+    for (size_t i = 0; i < databases->known.count && !*has_written; i++) {
+        char writer[CTL_CLUSTER_SIZE];
+        PGconn *c = postgres_connect(ctl, databases->known.items[i].url, CONNECT_READ);
+        if (c == nullptr) {
+            return refuse_unchecked(CTL_UNREACHABLE);
+        }
+        bool is_read = read_writer(c, writer);
+        PQfinish(c);
+        if (!is_read) {
+            return refuse_unchecked(CTL_REFUSED);
+        }
+        *has_written = strcmp(writer, cluster) == 0;
+    }
+    return CTL_OK;
 }
 
 /* The nodes were empty, and PostgreSQL knows the cluster. CTL_OK: another terminal has begun it since. */
@@ -263,9 +299,12 @@ static enum ctl_exit prepare_and_begin(struct ctl *ctl, const struct survey *s)
     if (rv != CTL_OK) {
         return rv;
     }
-    if (has_written(ctl, &databases, cluster)) {
+    bool has_written = false;
+    rv = check_written(ctl, s, &databases, cluster, &has_written);
+    if (rv == CTL_OK && has_written) {
         rv = refuse_unless_begun(ctl, cluster);
-    } else if ((rv = confirm(ctl, s, cluster, databases.known.count > 0)) == CTL_OK) {
+    } else if (rv == CTL_OK &&
+               (rv = confirm(ctl, s, cluster, databases.known.count > 0)) == CTL_OK) {
         migrations_prepare(ctl, &databases, cluster);
         rv = begin(ctl);
     }

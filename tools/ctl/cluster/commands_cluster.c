@@ -33,8 +33,8 @@ static const struct ctl_command rows[] = {
      "\n"
      "If the nodes are empty but PostgreSQL contains the history of this cluster id, the nodes\n"
      "have lost their data. The command then refuses with status 4, and you must restore a\n"
-     "backup. If it cannot reach PostgreSQL, it only warns: in a script that may run again, use\n"
-     "`holdfastctl migrate up && holdfastctl cluster init`.\n"
+     "backup. It therefore also refuses if the nodes use PostgreSQL and it cannot read every\n"
+     "server. Nodes without a postgres-url need no database.\n"
      "\n"
      "If the command is interrupted, run it again. If the cluster already exists, the command\n"
      "does nothing and exits with status 0. The output field `created` shows whether it\n"
@@ -115,10 +115,9 @@ static const struct ctl_command rows[] = {
        {"dry-run", CTL_FLAG, NULL, "show what would be done without changing anything"}),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_apply_losses},
 
-    {"cluster resume", "resume selling after a restore",
+    {"cluster resume", "end the hold after a restore or a start",
      "A cluster that was restored from a backup is on hold: it accepts no orders or payments,\n"
-     "and no reservation expires. 'persist adopt' ends the hold if PostgreSQL shows that\n"
-     "nothing was lost. Otherwise this command ends it.\n"
+     "and no reservation expires. This command ends the hold.\n"
      "\n"
      "The command lists every order, payment, refund and staff change that PostgreSQL has and\n"
      "the backup lacks. Like 'persist adopt', it repeats the lost payments and cancellations of\n"
@@ -126,8 +125,11 @@ static const struct ctl_command rows[] = {
      "sale, which needs an admin credential. Other changes are listed with the command that\n"
      "repeats them. Before it ends the hold, it names those that have not been repeated.\n"
      "\n"
-     "Use --dry-run first, save the list, and apply it with 'cluster apply-losses'. The list is\n"
-     "available only during the hold.\n"
+     "Use --dry-run first, save the list, and apply it with 'cluster apply-losses'. After the\n"
+     "hold, --dry-run still lists the losses of the last restore.\n"
+     "\n"
+     "After a start of all nodes, the cluster is on hold until it has compared its data with\n"
+     "PostgreSQL. That hold ends by itself. To sell while PostgreSQL is down, pass --no-postgres.\n"
      "\n"
      "A cluster whose nodes were rolled back is on hold too, and needs 'recover'. This command\n"
      "ends that hold only with --overrule. See docs/operations/rollback.md.",
@@ -136,7 +138,7 @@ static const struct ctl_command rows[] = {
      "holdfastctl cluster resume --yes\n",
      OPTIONS(
        POSTGRES_SERVERS,
-       {"no-postgres", CTL_FLAG, NULL, "the database is lost: resume without knowing the losses"},
+       {"no-postgres", CTL_FLAG, NULL, "the database is lost or down: resume without asking it"},
        {"dry-run", CTL_FLAG, NULL, "list the losses without changing anything"},
        {"overrule", CTL_FLAG, NULL, "sell although PostgreSQL has another history; units can be sold twice"}),
      .role = CTL_OPERATOR, .severe = true, .run = cluster_resume},

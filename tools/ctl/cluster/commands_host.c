@@ -63,8 +63,9 @@ static const struct ctl_command rows[] = {
      "If the checkout service's database was lost too, it is restored from its newest dump.\n"
      "\n"
      "The command checks everything before it changes anything, and shows its plan. It refuses\n"
-     "while the old cluster runs. It moves old data aside and deletes nothing. You can repeat it\n"
-     "after any interruption.\n"
+     "while the old cluster runs. Without --time or --index, it also refuses if an intact node\n"
+     "has changes that the backup lacks. It moves old data aside and deletes nothing. You can\n"
+     "repeat it after any interruption.\n"
      "\n"
      "The new cluster is on hold until you run 'cluster resume'. Before that, report your payment\n"
      "platform's last payments and refunds again. See docs/operations/backup-and-restore.md.",

@@ -289,6 +289,15 @@ static void consider_option(struct nearest *n, const struct ctl_parameter *p)
     }
 }
 
+/* Returns what to do instead of passing an option that the previous release had, or nullptr. */
+static const char *advise_on_removed_option(const char *command, const char *option)
+{
+    if (strcmp(command, "persist adopt") == 0 && strcmp(option, "--keep-hold") == 0) {
+        return "leave it out, because the command always keeps the hold";
+    }
+    return nullptr;
+}
+
 static enum parse_result unknown_option(struct parse *p, const char *word)
 {
     size_t len = word[1] == '-' ? strcspn(word, "=") : strlen(word);
@@ -299,7 +308,10 @@ static enum parse_result unknown_option(struct parse *p, const char *word)
     for (size_t i = 0; len > 3 && (option = ctl_option_at(p->arguments->command, i)) != NULL; i++) {
         consider_option(&n, option);
     }
-    if (n.chooser != NULL) {
+    const char *advice = advise_on_removed_option(p->arguments->command->path, word);
+    if (advice != nullptr) {
+        text_appendf(m, ": %s", advice);
+    } else if (n.chooser != NULL) {
         text_appendf(m, ", did you mean --%s %.*s?", n.chooser, (int)n.len, n.word);
     } else if (n.best != NULL) {
         text_appendf(m, ", did you mean --%s?", n.best);

@@ -318,10 +318,10 @@ enum ctl_exit ctl_explain_outcome(struct ctl *ctl, enum client_outcome outcome, 
                               "the leader's disk is short of space: nothing was changed",
                               "holdfastctl endpoint status shows the free space of each node; make "
                               "room there"},
-        [CLIENT_ON_HOLD] = {PROBLEM_ON_HOLD, CTL_REFUSED,
-                            "the cluster was restored or rolled back, and has not resumed selling: "
-                            "nothing was changed",
-                            "holdfastctl cluster resume --dry-run"},
+        [CLIENT_ON_HOLD] =
+            {PROBLEM_ON_HOLD, CTL_REFUSED,
+             "the cluster is on hold, and has not resumed selling: nothing was changed",
+             "holdfastctl status, which says what the cluster waits for"},
         [CLIENT_MALFORMED] = {PROBLEM_INVALID_REQUEST, CTL_USAGE,
                               "invalid command: a value is outside the limits in "
                               "docs/reference/limits.md"},

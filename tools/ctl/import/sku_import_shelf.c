@@ -49,7 +49,7 @@ enum ctl_exit import_read_counted_at(struct import *m)
 
 enum ctl_exit import_check_shelf(struct import *m, const Holdfast__NodeStatusResult *status)
 {
-    if (status->on_hold_since_ms != 0 || status->history_hold) {
+    if (status->on_hold_since_ms != 0 || status->history_hold || status->start_hold) {
         ctl_print_problem(m->ctl, PROBLEM_ON_HOLD);
         ctl_say("the cluster is on hold and its time stands still, so it cannot tell which SKUs "
                 "have moved since --counted-at");

@@ -397,7 +397,7 @@ enum ctl_exit adopt_before_start(struct ctl *ctl, struct ctl_servers *s, const c
     enum ctl_exit rv = check_pruned_orders(ctl, s, engine);
     rv = rv == CTL_OK ? fit_history(ctl, s, &header, engine) : rv;
     if (rv == CTL_OK && !dry) {
-        losses_mark_backup_format(s, cluster_id, contents.format);
+        losses_mark_backup(s, cluster_id, contents.format, header.time_ms);
     }
     engine_destroy(engine);
     rv = rv == CTL_OK ? roll_back(ctl, s, &header, &contents, cluster_id, dry, &records) : rv;
@@ -472,7 +472,7 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
     bool is_behind = false;
     rv = rv == CTL_OK && !dry ? check_behind(ctl, &s, engine, &is_behind) : rv;
     if (rv == CTL_OK && !dry) {
-        losses_mark_backup_format(&s, ctl_text(ctl, "cluster-id"), contents.format);
+        losses_mark_backup(&s, ctl_text(ctl, "cluster-id"), contents.format, header.time_ms);
     }
     if (engine != NULL) {
         engine_destroy(engine);

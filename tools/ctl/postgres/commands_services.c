@@ -50,9 +50,8 @@ static const struct ctl_command rows[] = {
      "state. The restored cluster refuses to use the database until it is adopted.\n"
      "\n"
      "The command then settles and lists what the old cluster did after the snapshot, as\n"
-     "'cluster resume' describes. If PostgreSQL knows of no loss, the cluster resumes selling,\n"
-     "although orders may have reached neither the backup nor PostgreSQL. With --keep-hold, or\n"
-     "after a loss, it stays on hold until you run 'cluster resume'.\n"
+     "'cluster resume' describes. The cluster stays on hold until you run 'cluster resume',\n"
+     "because the last orders may have reached neither the backup nor PostgreSQL.\n"
      "\n"
      "FILE must be the snapshot from which the cluster was restored. The command verifies this\n"
      "with the leader of the cluster at --endpoints.\n"
@@ -69,7 +68,6 @@ static const struct ctl_command rows[] = {
        ONE_SERVER,
        {"cluster-id", CTL_TEXT, "UUID",
         "id of the restored cluster, as passed to 'snapshot restore'", .flags = CTL_REQUIRED},
-       {"keep-hold", CTL_FLAG, NULL, "stay on hold even if PostgreSQL knows of no loss"},
        {"dry-run", CTL_FLAG, NULL, "show which rows would be moved, without changing anything"}),
      .role = CTL_LOCAL, .severe = true, .run = persist_adopt},
     {"persist accept-loss", "resume writing after PostgreSQL has lost events",

@@ -1,11 +1,17 @@
-/* What recover refuses on any host: an old cluster that still runs, a revoked credential, and an unsafe place for its files. */
+/* What recover refuses on any host: an old cluster that still runs or has later orders, a revoked credential, and an unsafe
+ * place for its files. */
+#include <inttypes.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "proto/command/batch.h"
+#include "proto/command/command.h"
+#include "raft/log/wal_inspect.h"
 #include "server/start/data_dir.h"
 #include "tools/ctl/recover/recover.h"
 
@@ -21,7 +27,7 @@ static void note_index(struct recovery *r, uint64_t index)
 }
 
 /* Nodes without a leader sell nothing, and recover stops each of them on its own host. */
-bool guards_check_nodes(struct recovery *r)
+static bool check_nodes(struct recovery *r)
 {
     const struct recover_survey survey = nodes_survey(r, &r->record);
     char cluster_id[CTL_CLUSTER_SIZE];
@@ -46,6 +52,52 @@ bool guards_check_nodes(struct recovery *r)
     return false;
 }
 
+/* What the log of an old node shows. */
+struct old_log {
+    uint64_t last_change;
+    bool is_rolled_back; /* It ends in the hold after a rollback, so its changes are not wanted. */
+};
+
+/* An idle leader logs the time, and what PostgreSQL has acknowledged. Neither is a change. */
+static void read_record_cb(void *ctx, const struct wal_inspect_segment *, uint64_t,
+                           const struct record_header *record)
+{
+    struct old_log *log = ctx;
+    struct batch_reader batch;
+    const void *data;
+    size_t size;
+    if (record->type != RECORD_COMMAND) {
+        return;
+    }
+    bool is_readable = batch_open(&batch, record_data(record), record->size) == 0;
+    bool is_change = !is_readable;
+    while (is_readable && batch_next(&batch, &data, &size) > 0) {
+        struct command c;
+        unsigned kind = command_kind_of(data, size);
+        if (kind == COMMAND_HOLD_SET && command_decode(&c, data, size) == 0) {
+            log->is_rolled_back = c.hold_set.reason == HOLD_REASON_ROLLBACK;
+        }
+        is_change = is_change || kind != COMMAND_PERSIST_ACK;
+    }
+    if (is_change && record->index > log->last_change) {
+        log->last_change = record->index;
+    }
+}
+
+/* Returns the last index of an intact data directory that may hold a wanted change. Any entry that has left the log may. */
+static uint64_t find_last_change(const char *data_dir, const struct data_dir_report *report)
+{
+    char path[PATH_MAX];
+    struct wal_inspection inspection;
+    struct old_log log = {.last_change = report->base_index};
+    if (snprintf(path, sizeof path, "%s/log", data_dir) >= (int)sizeof path ||
+        wal_inspect(path, read_record_cb, &log, &inspection) < 0) {
+        return report->last_index;
+    }
+    wal_inspection_close(&inspection);
+    return log.is_rolled_back ? 0 : log.last_change;
+}
+
 static bool check_old_data(struct recovery *r)
 {
     if (installation_has_data_of(r, r->record.cluster_id)) {
@@ -54,8 +106,9 @@ static bool check_old_data(struct recovery *r)
     struct data_dir_report *report = check_calloc(1, sizeof *report);
     enum data_dir_result result = data_dir_verify(r->setup.data_dir, report);
     note_index(r, report->last_index);
-    if (result == DATA_DIR_OK && report->last_index > r->old_index) {
-        r->old_index = report->last_index;
+    if (result == DATA_DIR_OK) {
+        uint64_t last_change = find_last_change(r->setup.data_dir, report);
+        r->old_index = last_change > r->old_index ? last_change : r->old_index;
     }
     free(report);
     if (result == DATA_DIR_IN_USE &&
@@ -69,7 +122,26 @@ static bool check_old_data(struct recovery *r)
 
 bool guards_check_old_cluster(struct recovery *r)
 {
-    return r->record.stage >= STAGE_STARTED || (guards_check_nodes(r) && check_old_data(r));
+    return r->record.stage >= STAGE_STARTED || (check_nodes(r) && check_old_data(r));
+}
+
+/* A bundle and an interrupted recovery carry a decision that was made earlier. After a rollback, the nodes have the wrong
+ * history. */
+bool guards_check_newer_nodes(const struct recovery *r)
+{
+    if (!r->has_backup || r->record.stage != STAGE_NONE || source_find_target(r) != nullptr ||
+        r->has_two_histories || r->old_index <= r->record.index) {
+        return true;
+    }
+    ctl_say("the data of an old node is intact, and has %" PRIu64
+            " log entries more than the backup. They may include orders, whose units the "
+            "recovered cluster would sell again",
+            r->old_index - r->record.index);
+    ctl_hint("to keep them, start the old nodes that are intact: " RECOVER_SURVIVOR_ADVICE
+             ". To give them up, name the backup's state with --index %" PRIu64
+             ", or an earlier one with --time",
+             r->record.index);
+    return false;
 }
 
 /* The export may be older than the revocation, and the restored node would then not answer this command. */

@@ -16,8 +16,6 @@
 #include "base/crc32c.h"
 #include "tools/ctl/check/checkup.h"
 
-#define SURVIVOR_ADVICE "see \"If a node has survived\" in docs/operations/backup-and-restore.md"
-
 /* The checkpoint is larger than the snapshot, and the log needs its first segment. */
 #define DATA_SIZE_FACTOR 2
 #define LOG_SIZE_MIN     (64ULL << 20)
@@ -129,7 +127,7 @@ static bool check_all(struct recovery *r, const char *operand)
     return r->record.stage >= STAGE_STARTED ||
            (guards_check_snapshot(r, operand) && source_check(r, operand) &&
             recover_database_inspect(r) && recover_database_compare(r) && source_check_dumps(r) &&
-            source_choose_first_index(r));
+            guards_check_newer_nodes(r) && source_choose_first_index(r));
 }
 
 /* Somebody who has stopped the node, or changed a word of the command, may not mean to begin again. */
@@ -152,7 +150,8 @@ static void mention_earlier(const struct recovery *r)
     }
 }
 
-/* These are only warnings, because an unattended recovery must go on. */
+/* These cannot be refusals: a lost host never answers, and once the recovery has begun, the database belongs to the new
+ * cluster. */
 static void warn_of_newer_nodes(const struct recovery *r)
 {
     if (r->has_backup && (source_find_target(r) != NULL || r->has_two_histories)) {
@@ -169,12 +168,12 @@ static void warn_of_newer_nodes(const struct recovery *r)
                 "have orders that the backup lacks",
                 r->unasked);
     }
-    if (r->has_backup && (r->old_index > r->record.index || r->unasked[0] != '\0')) {
+    if (r->has_backup && r->unasked[0] != '\0') {
         ctl_hint("start the old nodes that are intact, and continue only if they are no "
-                 "majority or report a rollback: " SURVIVOR_ADVICE);
+                 "majority or report a rollback: " RECOVER_SURVIVOR_ADVICE);
     } else if (r->old_index > r->record.index) {
         ctl_hint("keep the old data, and check the last payments before you resume "
-                 "selling: " SURVIVOR_ADVICE);
+                 "selling: " RECOVER_SURVIVOR_ADVICE);
     }
 }
 
@@ -195,7 +194,7 @@ static enum ctl_exit carry_out(struct recovery *r)
                  : ctl_confirm(s->ctl, "recover",
                                "this node will become a member of the restored cluster");
         /* The backup took time to read, and the question may have been open for hours. */
-        if (rv == CTL_OK && !guards_check_nodes(r)) {
+        if (rv == CTL_OK && !(guards_check_old_cluster(r) && guards_check_newer_nodes(r))) {
             ctl_say("nothing was changed");
             rv = CTL_FAILURE;
         }

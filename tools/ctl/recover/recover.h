@@ -25,6 +25,9 @@
 #define RECOVER_RECORD SETUP_RECOVERY_RECORD
 #define RECOVER_BUNDLE "recover.bundle"
 
+#define RECOVER_SURVIVOR_ADVICE                                                                    \
+    "see \"If a node has survived\" in docs/operations/backup-and-restore.md"
+
 #define RECOVER_MEMBERS_SIZE  4096
 #define RECOVER_WORK_DIR_SIZE 64
 
@@ -88,7 +91,7 @@ struct recovery {
     uint64_t known_index; /* the highest log index that an earlier cluster is known to have used */
     int64_t known_ms;     /* when the newest snapshot of any backup was saved */
     uint64_t saved_index; /* the highest log index in the name of any backup's file */
-    uint64_t old_index;   /* the last log index of an old node that is still intact, or 0 */
+    uint64_t old_index;   /* up to which an old node that is still intact may have changes, or 0 */
     char unasked[RECOVER_MEMBERS_SIZE]; /* as in struct recover_survey */
 
     bool has_two_histories;
@@ -182,8 +185,8 @@ bool recover_bundle_write(const struct recovery *r);
 
 /* Refuses while another cluster runs on these hosts, and notes how far its log has come. */
 bool guards_check_old_cluster(struct recovery *r);
-/* The part of that which asks the nodes, and does not read the old data. */
-bool guards_check_nodes(struct recovery *r);
+/* Refuses the newest state of a backup if an intact old node has later changes. */
+bool guards_check_newer_nodes(const struct recovery *r);
 /* Loads r->snapshot, and sets r->header. Refuses if it is damaged, or this host's credential is revoked in it. */
 bool guards_check_snapshot(struct recovery *r, const char *origin);
 /* Refuses a working directory in which another user could replace root's temporary files. */

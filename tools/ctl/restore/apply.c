@@ -543,7 +543,7 @@ static enum ctl_exit apply_rows(struct apply *a)
 {
     bool is_dry = ctl_given(a->ctl, "dry-run");
     if (json_array_size(a->rows) == 0) {
-        ctl_say("warning: the list is empty, as is every list that was saved after the hold");
+        ctl_say("the list is empty");
     }
     if (!apply_journal_open(&a->journal, ctl_text(a->ctl, "FILE"), a->cluster, is_dry)) {
         return CTL_FAILURE;

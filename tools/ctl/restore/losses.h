@@ -142,8 +142,11 @@ void losses_print(const struct losses *l);
 
 /* ---- for persist adopt ---- */
 
-/* Stores the data format of the backup from which this cluster was restored. */
-void losses_mark_backup_format(const struct ctl_servers *s, const char *cluster, uint64_t format);
+/* Stores the data format and the cluster time of the backup from which this cluster was restored. */
+void losses_mark_backup(const struct ctl_servers *s, const char *cluster, uint64_t format,
+                        int64_t time_ms);
+/* Sets l->backup.time_ms to that time, which the cluster knows only during the hold. */
+enum ctl_exit losses_read_backup_time(struct losses *l, const struct ctl_servers *s);
 
 /* ---- for backup restore ---- */
 

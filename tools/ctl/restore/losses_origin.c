@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "proto/format.h"
@@ -19,18 +20,24 @@
 /* How long the leader may take to find the adopted database and to import the withheld units. */
 constexpr uint64_t WAIT_MS = 60'000;
 constexpr uint64_t POLL_MS = 100;
+constexpr size_t MARK_SIZE = 160;
 
-/* ---- the format of the backup ---- */
+/* ---- the format and the time of the backup ---- */
 
-/* The comment ends with the ID of the restored cluster, so that it does not apply to a later adoption. */
+/* The comment is "FORMAT (of TIME_MS) is the data format…". Release 0.7.0 wrote none.
+ * It ends with the ID of the restored cluster, so that it does not apply to a later adoption. */
 #define MARK_MIDDLE " is the data format of the backup of cluster "
 
-void losses_mark_backup_format(const struct ctl_servers *s, const char *cluster, uint64_t format)
+#define MARK_TIME " (of "
+
+void losses_mark_backup(const struct ctl_servers *s, const char *cluster, uint64_t format,
+                        int64_t time_ms)
 {
     for (size_t i = 0; i < s->known.count; i++) {
         PGconn *c = s->connections[i];
-        char mark[128], sql[256];
-        snprintf(mark, sizeof mark, "%" PRIu64 MARK_MIDDLE "%.36s", format, cluster);
+        char mark[MARK_SIZE], sql[256];
+        snprintf(mark, sizeof mark, "%" PRIu64 MARK_TIME "%" PRId64 ")" MARK_MIDDLE "%.36s", format,
+                 time_ms, cluster);
         char *literal = PQescapeLiteral(c, mark, strlen(mark));
         if (literal != nullptr) {
             snprintf(sql, sizeof sql, "COMMENT ON TABLE holdfast.set_aside IS %s", literal);
@@ -41,16 +48,42 @@ void losses_mark_backup_format(const struct ctl_servers *s, const char *cluster,
     }
 }
 
+static int read_mark(PGconn *c, const char *cluster, char mark[static MARK_SIZE])
+{
+    return postgres_value(
+        c,
+        "SELECT m FROM obj_description('holdfast.set_aside'::regclass, 'pg_class') m"
+        " WHERE m ILIKE '%" MARK_MIDDLE "' || $1",
+        cluster, mark, MARK_SIZE);
+}
+
 /* Returns 0 if an earlier release has adopted the database, because it left no mark. */
 static uint32_t read_backup_format(PGconn *c, const char *cluster)
 {
-    char mark[128];
-    int found =
-        postgres_value(c,
-                       "SELECT m FROM obj_description('holdfast.set_aside'::regclass, 'pg_class') m"
-                       " WHERE m ILIKE '%" MARK_MIDDLE "' || $1",
-                       cluster, mark, sizeof mark);
-    return found == 1 ? (uint32_t)strtoul(mark, nullptr, 10) : 0;
+    char mark[MARK_SIZE];
+    return read_mark(c, cluster, mark) == 1 ? (uint32_t)strtoul(mark, nullptr, 10) : 0;
+}
+
+enum ctl_exit losses_read_backup_time(struct losses *l, const struct ctl_servers *s)
+{
+    char cluster[CTL_CLUSTER_SIZE];
+    char mark[MARK_SIZE] = "";
+    enum ctl_exit rv = ctl_read_cluster(l->ctl, cluster);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    if (read_mark(s->connections[0], cluster, mark) < 0) {
+        return losses_fail_read(s->connections[0], nullptr);
+    }
+    const char *time = strstr(mark, MARK_TIME);
+    if (time == nullptr) {
+        ctl_say("the cluster is not on hold, and its losses cannot be listed again: this database "
+                "was adopted by an earlier release, or has been replaced since");
+        ctl_hint("the list that you saved, or the lost rows in the table holdfast.set_aside");
+        return CTL_REFUSED;
+    }
+    l->backup.time_ms = strtoll(time + strlen(MARK_TIME), nullptr, 10);
+    return CTL_OK;
 }
 
 /* Returns the format that an audit entry has put in force, or 0. It is about "format 6". */

@@ -1,4 +1,4 @@
-/* cluster resume: a restored cluster begins to sell. docs/internals/design/backups.md
+/* cluster resume: a cluster that is on hold begins to sell. docs/internals/design/backups.md
  *
  * The command settles the losses again before it ends the hold. That changes nothing if `persist adopt` has finished, and
  * completes its work if it was interrupted or could not reach the cluster. */
@@ -10,6 +10,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "proto/format_rules.h"
+#include "server/start/restore.h"
 
 static json_t *take_rows(struct losses *l)
 {
@@ -152,18 +153,18 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
     ctl->output.format = OUTPUT_TABLE; /* a refusal must not print a second JSON document */
     if (!ask_leader(l, &on_hold) || losses_read(l, s) != CTL_OK || settle(l) != CTL_OK) {
         json_array_clear(l->rows);
-    } else if (on_hold && l->any) {
-        outcome = RESUME_LOSSES;
-    } else if (on_hold && was_rebuilt(s, old_cluster)) {
-        outcome = RESUME_REBUILT;
-    } else if (on_hold && was_behind) {
-        outcome = RESUME_BEHIND;
-    } else if (on_hold && !format_has_rule(l->origin.format, RULE_STOCK_HAS_LEDGER)) {
-        outcome = RESUME_OLD_FORMAT;
-    } else if (on_hold && ctl_given(ctl, "keep-hold")) {
-        outcome = RESUME_KEPT;
-    } else if (!on_hold || end_hold(ctl, false) == CTL_OK) {
+    } else if (!on_hold) {
         outcome = RESUME_SELLING;
+    } else if (l->any) {
+        outcome = RESUME_LOSSES;
+    } else if (was_rebuilt(s, old_cluster)) {
+        outcome = RESUME_REBUILT;
+    } else if (was_behind) {
+        outcome = RESUME_BEHIND;
+    } else if (!format_has_rule(l->origin.format, RULE_STOCK_HAS_LEDGER)) {
+        outcome = RESUME_OLD_FORMAT;
+    } else {
+        outcome = RESUME_KEPT;
     }
     ctl->output.format = format;
     return outcome;
@@ -212,11 +213,11 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome)
                     "that came after the backup are lost",
                     unrecorded_changes(l));
         }
-        ctl_say("warning: the cluster is selling again, although orders may be missing. With "
-                "--keep-hold, it would have waited for you");
+        ctl_say("the cluster is selling, because it was resumed before this adoption");
         say_unknown(l, true);
-        return;
+        break;
     case RESUME_KEPT:
+        ctl_say("the cluster stays on hold, so that you can check the last payments");
         say_unknown(l, true);
         ctl_hint("afterwards, holdfastctl cluster resume");
         return;
@@ -299,6 +300,9 @@ static enum ctl_exit read_losses(struct losses *l, bool has_database, bool *aske
     }
     *asked = true;
     rv = check_adopted(ctl, &s);
+    if (rv == CTL_OK && l->backup.time_ms == 0) { /* The hold has ended, and time has moved on. */
+        rv = losses_read_backup_time(l, &s);
+    }
     rv = rv == CTL_OK ? losses_read(l, &s) : rv;
     servers_release(&s);
     return rv;
@@ -382,13 +386,85 @@ static enum ctl_exit overrule(const struct losses *l, const char *cluster)
     return rv;
 }
 
+/* ---- the hold after a start ---- */
+
+static bool overrules_start(const struct ctl *ctl)
+{
+    return (ctl_given(ctl, "no-postgres") || ctl_given(ctl, "overrule")) &&
+           !ctl_given(ctl, "dry-run");
+}
+
+/* A leader that has just started waits a few seconds for PostgreSQL before it goes on hold. */
+static bool may_go_on_hold(const Holdfast__NodeStatusResult *leader)
+{
+    return leader->persister_configured && leader->seen_selling_ms == 0 && !leader->start_hold &&
+           !leader->history_hold && leader->on_hold_since_ms == 0;
+}
+
+static enum ctl_exit read_leader(struct ctl *ctl, Holdfast__Response **response)
+{
+    constexpr uint64_t WAIT_MS = 5000; /* Release 0.7.0 never reports that it sells. */
+    constexpr uint64_t POLL_MS = 100;
+    uint64_t deadline_ms = clock_monotonic_ms() + WAIT_MS;
+    enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, response);
+    while (rv == CTL_OK && overrules_start(ctl) && may_go_on_hold((*response)->node_status) &&
+           clock_monotonic_ms() < deadline_ms) {
+        ctl_free(*response);
+        clock_sleep_ms(POLL_MS);
+        rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, response);
+    }
+    return rv;
+}
+
+static enum ctl_exit resume_after_start(const struct losses *l, const char *cluster)
+{
+    struct ctl *ctl = l->ctl;
+    if (!overrules_start(ctl)) {
+        ctl_say("the cluster stays on hold: " ADVICE_START_HOLD);
+        ctl_hint("holdfastctl persist status, which says why the leader cannot use PostgreSQL");
+        return CTL_REFUSED;
+    }
+    enum ctl_exit rv = ctl_confirm(ctl, cluster,
+                                   "selling will resume without a comparison with PostgreSQL. If "
+                                   "the nodes came from a disk snapshot, units are sold twice");
+    /* The leader refuses this if it has found another history meanwhile. */
+    rv = rv == CTL_OK ? end_hold(ctl, false) : rv;
+    if (rv == CTL_OK) {
+        losses_print(l);
+        ctl_say("the cluster accepts orders again");
+    }
+    return rv;
+}
+
+/* ---- after the hold ---- */
+
+static bool may_have_losses(const Holdfast__NodeStatusResult *leader)
+{
+    return leader->last_index >= RESTORE_INDEX_GAP && leader->persister_configured;
+}
+
+/* The list is derived again instead of stored, so that it never has the data of a user who was erased since. */
+static enum ctl_exit list_again(struct losses *l)
+{
+    bool asked;
+    enum ctl_exit rv = read_losses(l, true, &asked);
+    rv = rv == CTL_OK ? settle(l) : rv;
+    if (rv == CTL_OK) {
+        losses_check_repeated(l);
+        losses_print(l);
+        ctl_say("the cluster is not on hold%s",
+                asked ? ": this is the list of its last restore" : "");
+    }
+    return rv;
+}
+
 enum ctl_exit cluster_resume(struct ctl *ctl)
 {
     Holdfast__Response *response;
     struct losses l;
     char cluster[CTL_CLUSTER_SIZE];
     enum ctl_exit rv = ctl_read_cluster(ctl, cluster);
-    rv = rv == CTL_OK ? ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response) : rv;
+    rv = rv == CTL_OK ? read_leader(ctl, &response) : rv;
     if (rv != CTL_OK) {
         return rv;
     }
@@ -401,6 +477,10 @@ enum ctl_exit cluster_resume(struct ctl *ctl)
         rv = resume(&l, leader->persister_configured, cluster);
     } else if (leader->history_hold) {
         rv = overrule(&l, cluster);
+    } else if (leader->start_hold) {
+        rv = resume_after_start(&l, cluster);
+    } else if (l.dry && may_have_losses(leader)) {
+        rv = list_again(&l);
     } else {
         losses_print(&l);
         ctl_say("the cluster is not on hold: there is nothing to do");

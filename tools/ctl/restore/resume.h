@@ -6,16 +6,16 @@
 #include "tools/ctl/restore/losses.h"
 
 enum resume_outcome {
-    RESUME_SELLING,
+    RESUME_SELLING,   /* an operator had ended the hold before the adoption */
     RESUME_UNSETTLED, /* the cluster could not be reached, or refused a command */
     RESUME_LOSSES,
-    RESUME_KEPT,       /* by --keep-hold */
+    RESUME_KEPT,       /* PostgreSQL knows of no loss */
     RESUME_REBUILT,    /* a database was rebuilt from a backup, so it would not know of losses */
     RESUME_BEHIND,     /* a database ends before the backup, with the same consequence */
     RESUME_OLD_FORMAT, /* in the backup's format, stock changes left no trace in PostgreSQL */
 };
 
-/* Settles the losses after the databases have been adopted, and ends the hold if there are none. The caller has
+/* Settles the losses after the databases have been adopted, and leaves the hold as it is. The caller has
  * initialized l and prints its rows. was_behind: a database lacked events that the backup has. */
 enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *s,
                                           const char *old_cluster, bool was_behind);
@@ -26,7 +26,7 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome);
  * which the caller releases. ctl has the options of `cluster resume` or `cluster apply-losses`. */
 enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows);
 
-/* Marks databases that are rebuilt from a backup, so that their adoption does not end the hold. */
+/* Marks databases that are rebuilt from a backup, so that their adoption does not report that nothing was lost. */
 enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
                                   const uint8_t cluster_id[static CLUSTER_ID_SIZE]);
 
