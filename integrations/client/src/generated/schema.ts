@@ -145,8 +145,6 @@ export interface paths {
          *     - `available`, `reserved`, `sold`, the `orders_…` counters, `eligibilities_granted` and `waiting`
          *     - the `units_left` of their entry in the waiting line
          *     - the `Holdfast-Stock` header and the `available` field of `SOLD_OUT` in responses to their orders
-         *
-         *     The administration listener (docs/reference/http-api.md) shows drafts and figures even without an API key.
          */
         put: operations["putSale"];
         post?: never;
@@ -456,8 +454,8 @@ export interface paths {
          *     Extras (docs/guides/totals.md) are an order's delivery costs, taxes, fees and discounts. A back end sends `extras` with
          *     the order. While the order is unpaid, `PATCH /v1/orders/{order}` replaces the whole list, and `[]` or `null` removes it.
          *     Users and `manager` keys cannot set extras. A payment event (docs/guides/payments.md) can also carry
-         *     them. `extras_version` is the order's version in which the amounts of the extras last changed. A payment with an older
-         *     `order_version` (docs/guides/totals.md) does not replace them.
+         *     them. `extras_version` is the order's version in which the amounts of the extras last changed. After such a change, a
+         *     payment replaces them only if its `order_version` (docs/guides/totals.md) is at least that.
          *
          *     The response to such a `PATCH` has `amount`, `goods_amount`, `extras` and `currency`. If the gateway has a
          *     checkout (docs/guides/sale-page.md) and the order can be paid, it also has a `checkout_url` with the current total. A
@@ -707,7 +705,8 @@ export interface paths {
          *     Send the buyer to pay the new `order_id`. The old order is now `cancelled`, so a payment for it is rejected and must be
          *     refunded. The fields `replaced_by` on the old order and `replaces` on the new one link the two in responses, events and
          *     PostgreSQL. The new order keeps the extras (docs/reference/routes.md), except for the discounts if its order lines cost another
-         *     amount. `amount_max` applies to the order lines alone.
+         *     amount. A user cannot change that amount (docs/guides/totals.md) while the order has charges.
+         *     `amount_max` applies to the order lines alone.
          *
          *     While a payment is under way (docs/guides/payments.md), the order has `"payment_pending": true`
          *     and a replacement or partial cancellation returns `PAYMENT_PENDING` (docs/reference/problems.md).
@@ -1533,7 +1532,7 @@ export interface paths {
          *     - After a refund without units (docs/reference/payment-rules.md) that was not marked as
          *       `goodwill` (docs/guides/refunds.md), a refund of some units must state `amount`.
          *     - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
-         *       and `received`. If the SKU has `missing` units, that number is reduced instead of `received`.
+         *       and `received`. Units that are `missing` or have not arrived do not reduce `received`.
          *     - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a
          *       part of a partly shipped order line must state `shipped`: `true` for a return or a lost parcel, and `false` for a
          *       cancellation. Otherwise it is refused with `AMBIGUOUS_REQUEST` (docs/reference/problems.md).
@@ -1954,7 +1953,7 @@ export interface components {
             shipped: number;
             /**
              * Format: int64
-             * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count
+             * @description the units on the shelf: received + withheld + to_restock - shipped. It can be negative until the next count
              */
             on_hand: number;
             /**
@@ -1972,6 +1971,11 @@ export interface components {
              * @description carts cannot take `available` below this number; absent if it is 0
              */
             floor?: number;
+            /**
+             * Format: int64
+             * @description the unshipped units of orders that were refunded at the payment platform. They are on hand, but off sale until you restock or count them; absent if there are none
+             */
+            to_restock?: number;
         };
         StockLookupPost: {
             /** @description the SKUs to read */
@@ -2046,7 +2050,7 @@ export interface components {
                 shipped?: number;
                 /**
                  * Format: int64
-                 * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count
+                 * @description the units on the shelf: received + withheld + to_restock - shipped. It can be negative until the next count
                  */
                 on_hand?: number;
                 /**
@@ -2064,6 +2068,11 @@ export interface components {
                  * @description carts cannot take `available` below this number; absent if it is 0
                  */
                 floor?: number;
+                /**
+                 * Format: int64
+                 * @description the unshipped units of orders that were refunded at the payment platform. They are on hand, but off sale until you restock or count them; absent if there are none
+                 */
+                to_restock?: number;
                 /** @description `NOT_FOUND` if there is no such SKU; the only other field is then `id` */
                 problem?: components["schemas"]["Problem"];
             }[];
@@ -2140,7 +2149,7 @@ export interface components {
             readonly shipped?: number;
             /**
              * Format: int64
-             * @description the units on the shelf: received + withheld - shipped. It can be negative until the next count
+             * @description the units on the shelf: received + withheld + to_restock - shipped. It can be negative until the next count
              */
             readonly on_hand?: number;
             /**
@@ -2153,6 +2162,11 @@ export interface components {
              * @description when `stock_version` last changed
              */
             readonly moved_at?: string;
+            /**
+             * Format: int64
+             * @description the unshipped units of orders that were refunded at the payment platform. They are on hand, but off sale until you restock or count them; absent if there are none
+             */
+            readonly to_restock?: number;
         };
         Written: {
             /** @description the SKU or sale */
@@ -2344,7 +2358,7 @@ export interface components {
             /** @description true if the list is incomplete; see GET /v1/skus/{sku}/missing */
             more_orders?: boolean;
         };
-        /** @description An order that cannot be fulfilled. */
+        /** @description An order that cannot be fulfilled. A `warehouse` or `manager` key gets it without `user_id` and `reference`. */
         MissingOrder: {
             /** @description the same as `order_id` */
             id: components["schemas"]["OrderId"];
@@ -2354,7 +2368,7 @@ export interface components {
             /** @description the sale */
             sale_id: components["schemas"]["Id"];
             /** @description the user */
-            user_id: components["schemas"]["Id"];
+            user_id?: components["schemas"]["Id"];
             /**
              * @description the order's status
              * @enum {string}
@@ -4342,7 +4356,7 @@ export interface components {
             extras?: components["schemas"]["ExtraPut"][] | null;
             /**
              * Format: int64
-             * @description the order's version when the checkout began; if the order's extras have changed since then, the payment's extras can be ignored (docs/guides/totals.md)
+             * @description the order's version when the checkout began; if the order's extras have changed since then, or at all if this is absent, the payment's extras are ignored (docs/guides/totals.md)
              */
             order_version?: string | number | null;
             /**
@@ -4381,7 +4395,7 @@ export interface components {
                 extras?: components["schemas"]["ExtraPut"][] | null;
                 /**
                  * Format: int64
-                 * @description the order's version when the checkout began; if the order's extras have changed since then, the payment's extras can be ignored (docs/guides/totals.md)
+                 * @description the order's version when the checkout began; if the order's extras have changed since then, or at all if this is absent, the payment's extras are ignored (docs/guides/totals.md)
                  */
                 order_version?: string | number | null;
                 /**
@@ -4416,7 +4430,7 @@ export interface components {
             extras?: components["schemas"]["ExtraPut"][];
             /**
              * Format: int64
-             * @description the order's version when the checkout began; if the order's extras have changed since then, the payment's extras can be ignored (docs/guides/totals.md)
+             * @description the order's version when the checkout began; if the order's extras have changed since then, or at all if this is absent, the payment's extras are ignored (docs/guides/totals.md)
              */
             order_version?: number;
             /**
@@ -4517,7 +4531,7 @@ export interface components {
              * @enum {string}
              */
             state: "to_return" | "returned";
-            /** @description `LATE` for a late payment, `NOT_FOUND` for an unmatched one, or why it was rejected */
+            /** @description `LATE` for a late payment, `NOT_FOUND` for an unmatched one, `REFUND_FAILED` for the money of a failed refund, or why it was rejected */
             reason?: string;
             /**
              * Format: int64
@@ -5477,7 +5491,7 @@ export interface components {
             strike_id?: number;
             /**
              * Format: int64
-             * @description the amount of this refund; negative after a failed refund or a won dispute
+             * @description the amount of this refund; negative after a withdrawn refund or a won dispute
              */
             refunded_now: number;
             /**
@@ -5642,7 +5656,7 @@ export interface components {
             unreadable?: string;
             /** @description the order that the platform named, if any */
             order?: components["schemas"]["OrderId"];
-            /** @description why the payment has to be returned: LATE or a refusal code */
+            /** @description why the payment has to be returned: LATE, REFUND_FAILED or a refusal code */
             reason: string;
             /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
             review_reason?: string;
@@ -7451,7 +7465,7 @@ export interface components {
              */
             code: "LOW_SPACE";
         };
-        /** @description Selling has not resumed after a restore */
+        /** @description Selling has not resumed after an outage */
         ProblemOnHold: Omit<components["schemas"]["Problem"], "code"> & {
             /** @constant */
             type?: "/problems/on-hold";
