@@ -102,7 +102,7 @@ export class Refunds {
 
     /** The ledger has the debt of a refund that has come back, so the service withdraws that refund from holdfast. */
     private async send(report: Report): Promise<void> {
-        const withdraws = report.reason === "refund" && report.total < (this.stored.reported?.total ?? 0)
+        const withdraws = report.reason === "refund" && this.mayLowerTotal(report)
         const outcome = await this.service.holdfast.reportPayment({
             type: "payment.refunded", payment_id: this.payment.id, order_id: this.row.order_id,
             refunded_amount: report.total, currency: this.payment.currency, reason: withdraws ? "withdrawn" : report.reason,
@@ -115,6 +115,13 @@ export class Refunds {
         if (isDeepStrictEqual(report, this.stored.reported)) return
         await this.db.query("UPDATE checkout.sessions SET reported = $2 WHERE id = $1", [this.row.id, report])
         this.stored.reported = report
+    }
+
+    /** After a restore or a crash, holdfast can have a higher total than the stored one. */
+    private mayLowerTotal({ total }: Report): boolean {
+        const known = this.ledger.inState(["failed", "cancelled"]).map(({ id }) => id)
+        return total < (this.stored.reported?.total ?? 0)
+            || this.money.refunds.some(({ id, state }) => (state === "failed" || state === "cancelled") && !known.includes(id))
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
