@@ -250,6 +250,12 @@ bool client_cluster_is_replaced(const struct client *c)
     return false;
 }
 
+uint32_t client_format(const struct client *c)
+{
+    (void)c;
+    return FORMAT_NEWEST;
+}
+
 int64_t client_time_ms(struct client *c)
 {
     (void)c;
