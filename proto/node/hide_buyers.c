@@ -37,7 +37,7 @@ static void *copy_value(const ProtobufCFieldDescriptor *field, void *value, stru
 
 static void copy_field(char *message, const ProtobufCFieldDescriptor *field, struct arena *arena)
 {
-    void **member = (void **)(message + field->offset);
+    void **member = (void *)(message + field->offset);
     const void *quantifier = message + field->quantifier_offset;
     if (field->label == PROTOBUF_C_LABEL_REPEATED) {
         size_t count = *(const size_t *)quantifier;

@@ -77,7 +77,7 @@ static void respond_from_memory(struct order_read *r, const char *reason)
 static void add_rows(struct order_read *r, const struct archive_answer *rows)
 {
     for (size_t suffix = 0; suffix < PAYMENT_SUFFIX_COUNT; suffix++) {
-        char id[sizeof r->list.payment + sizeof PAYMENT_SUFFIXES[0]];
+        char id[sizeof r->list.payment + sizeof PAYMENT_SUFFIXES];
         snprintf(id, sizeof id, "%s%s", r->list.payment, PAYMENT_SUFFIXES[suffix]);
         for (uint32_t i = 0; i < rows->count && r->payment.orders[suffix] == 0; i++) {
             if (str_equal(rows->orders[i].payment, str_from(id))) {
