@@ -96,7 +96,7 @@ class Shelf:
 
     def refund_unshipped(self, order: PaidOrder) -> None:
         if order.unshipped > 0:
-            if self.call("refund", order=order.order_id, lines=[[self.sku, 1]], restock=True).kind == OK:
+            if self.call("refund", order=order.order_id, lines=[[self.sku, 1]], restock=True, shipped=False).kind == OK:
                 order.unshipped -= 1
             self.read()
 

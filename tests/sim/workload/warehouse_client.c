@@ -221,7 +221,7 @@ void sim_warehouse_run(struct sim *s)
     struct reply reply;
     backend_send(&w.backend, &init, &reply);
     CHECK(reply.result == RESULT_OK);
-    day_open(&day, &w.backend, s->options.seed, &totals);
+    day_open(&day, &w.backend, FORMAT_NEWEST, s->options.seed, &totals);
     while (!s->healing) {
         check_shelf(s, day_step(&day));
     }

@@ -45,7 +45,8 @@ test('engine-side-tables',
   executable('side_tables', 'side_tables.c', dependencies: [engine_dep, engine_test_dep, cmocka]),
   suite: 'unit', timeout: 60)
 # The simulator uses it too.
-warehouse_lib = static_library('warehouse', 'warehouse/days.c', 'warehouse/shop.c', 'warehouse/warehouse.c',
+warehouse_lib = static_library('warehouse', 'warehouse/days.c', 'warehouse/money.c', 'warehouse/returns.c',
+  'warehouse/shop.c', 'warehouse/warehouse.c',
   include_directories: root_inc, dependencies: [engine_dep])
 warehouse_dep = declare_dependency(link_with: warehouse_lib, dependencies: [engine_dep])
 test('engine-warehouse',

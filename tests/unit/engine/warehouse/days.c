@@ -2,7 +2,8 @@
 #include "tests/unit/engine/warehouse/days.h"
 
 #include "base/check.h"
-#include "proto/format.h"
+
+constexpr int64_t FEE_AMOUNT = 3;
 
 static int64_t below(struct day *d, int64_t bound)
 {
@@ -42,6 +43,7 @@ static struct return_terms some_terms(struct day *d)
 {
     struct return_terms terms = {.restock = one_in(d, 2)};
     terms.shipped_first = one_in(d, 2);
+    terms.omitted = (uint8_t)below(d, SHOP_FIELDS + 1);
     return terms;
 }
 
@@ -114,7 +116,7 @@ static void work_on_unpaid(struct day *d, struct parcels *p, struct basket held)
 static void work_on_paid(struct day *d, struct parcels *p, struct basket held)
 {
     struct warehouse *w = &d->warehouse;
-    int64_t choice = below(d, 12);
+    int64_t choice = below(d, 14);
     if (choice < 6) {
         for (int sku = 0; sku < SKUS; sku++) {
             held.of[sku] -= p->sent.of[sku];
@@ -128,12 +130,20 @@ static void work_on_paid(struct day *d, struct parcels *p, struct basket held)
     if (choice == 6 && !is_empty(units)) {
         d->totals->corrections += warehouse_unship(w, p, units) == RESULT_OK;
     } else if (choice < 9 && !is_empty(units)) {
-        d->totals->refunds += warehouse_refund(w, p, units, some_terms(d)) == RESULT_OK;
+        int64_t fee = one_in(d, 6) ? FEE_AMOUNT : 0;
+        d->totals->refunds += returns_refund(w, p, units, some_terms(d), fee) == RESULT_OK;
     } else if (choice == 9) {
         const struct basket wanted = new_basket(d);
-        d->totals->exchanges += warehouse_exchange(w, p, wanted, some_terms(d)) == RESULT_OK;
+        d->totals->exchanges += returns_exchange(w, p, wanted, some_terms(d)) == RESULT_OK;
+    } else if (choice == 12) {
+        returns_refund_scratch(w, p, one_in(d, 2));
+    } else if (choice == 13) {
+        int sku = (int)below(d, SKUS);
+        if (held.of[sku] > 0) {
+            returns_advance(w, p, sku);
+        }
     } else {
-        (void)warehouse_dispute(w, p, false);
+        (void)returns_dispute(w, p, false);
     }
 }
 
@@ -142,13 +152,32 @@ static void work_on_refunded(struct day *d, struct parcels *p, struct basket wri
     const struct basket units = some_of(d, written_off);
     if (one_in(d, 2) || is_empty(units)) {
         struct basket shipped;
-        (void)warehouse_dispute(&d->warehouse, p, true);
+        (void)returns_dispute(&d->warehouse, p, true);
         d->totals->disputes_won +=
             shop_read_order(&d->warehouse.shop, p->order, &written_off, &shipped) == ORDER_PAID;
     } else {
-        const struct return_terms terms = {.restock = true, .shipped_first = one_in(d, 2)};
-        d->totals->restocks += warehouse_refund(&d->warehouse, p, units, terms) == RESULT_OK;
+        struct return_terms terms = some_terms(d);
+        terms.restock = true;
+        d->totals->restocks += returns_refund(&d->warehouse, p, units, terms, 0) == RESULT_OK;
     }
+}
+
+/* Returns whether the platform had anything to do. */
+static bool work_at_platform(struct day *d, struct parcels *p)
+{
+    if (p->money.is_disputed) {
+        return false;
+    }
+    if (d->has_failures && p->money.last_refund > 0 && one_in(d, 2)) {
+        returns_fail(&d->warehouse, p);
+        d->totals->failed_refunds++;
+        return true;
+    }
+    if (p->money.debt > 0) {
+        returns_execute(&d->warehouse, p);
+        return true;
+    }
+    return false;
 }
 
 static void work_on_order(struct day *d, struct parcels *p)
@@ -158,6 +187,9 @@ static void work_on_order(struct day *d, struct parcels *p)
     if (!is_empty(p->picked) && !one_in(d, 3)) {
         bool is_shipped = warehouse_ship(w, p) == RESULT_OK;
         (*(is_shipped ? &d->totals->shipments : &d->totals->shipments_refused))++;
+        return;
+    }
+    if (one_in(d, 2) && work_at_platform(d, p)) {
         return;
     }
     if (p->order == 0 || (one_in(d, 3) && warehouse_is_done(w, p))) {
@@ -176,10 +208,12 @@ static void work_on_order(struct day *d, struct parcels *p)
     }
 }
 
-void day_open(struct day *d, struct shop_backend *backend, uint64_t seed, struct day_totals *totals)
+void day_open(struct day *d, struct shop_backend *backend, uint32_t format, uint64_t seed,
+              struct day_totals *totals)
 {
     *d = (struct day){.prng = prng_init(seed), .totals = totals};
-    warehouse_open(&d->warehouse, backend, FORMAT_NEWEST);
+    d->has_failures = one_in(d, 2);
+    warehouse_open(&d->warehouse, backend, format);
     for (int part = 0; part < PARTS && one_in(d, 2); part++) {
         CHECK(shop_set_floor(&d->warehouse.shop, part, below(d, 7) - 4).result == RESULT_OK);
     }
@@ -189,11 +223,13 @@ enum violation day_step(struct day *d)
 {
     struct warehouse *w = &d->warehouse;
     uint64_t counts_before = w->current_counts;
+    uint64_t questions_before = w->questions;
     if (one_in(d, 2)) {
         work_at_shelf(d, (int)below(d, PARTS));
     } else {
         work_on_order(d, &w->orders[below(d, WAREHOUSE_ORDERS)]);
     }
     d->totals->current_counts += w->current_counts - counts_before;
+    d->totals->questions += w->questions - questions_before;
     return warehouse_check(w);
 }

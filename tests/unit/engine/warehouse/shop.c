@@ -9,8 +9,7 @@
 #include "proto/command/catalogue.h"
 #include "proto/format_rules.h"
 
-#define UNIT_PRICE 100
-#define KEY_SIZE   24
+#define KEY_SIZE 24
 
 /* The simulator's books know these IDs and parts (tests/sim/workload/kits.c). */
 static const char *const sku_ids[SKUS] = {[CUP] = "sku0", [SAUCER] = "sku1", [KIT] = "kit0"};
@@ -26,6 +25,11 @@ int64_t basket_parts(struct basket b, int part)
     return b.of[part] + b.of[KIT] * kit_parts[part];
 }
 
+int64_t basket_units(struct basket b)
+{
+    return b.of[CUP] + b.of[SAUCER] + b.of[KIT];
+}
+
 static uint8_t write_lines(struct basket b, bool has_prices, struct command_line *lines)
 {
     uint8_t count = 0;
@@ -34,7 +38,7 @@ static uint8_t write_lines(struct basket b, bool has_prices, struct command_line
             lines[count++] = (struct command_line){.sku = shop_sku_id(sku),
                                                    .quantity = (uint32_t)b.of[sku],
                                                    .has_price = has_prices,
-                                                   .unit_price = has_prices ? UNIT_PRICE : 0};
+                                                   .unit_price = has_prices ? SHOP_UNIT_PRICE : 0};
         }
     }
     CHECK(count > 0); /* No order lines would mean all units. */
@@ -193,42 +197,118 @@ struct reply shop_ship(struct shop *s, enum command_kind kind, uint64_t order, s
     return shop_send(s, &c);
 }
 
-static bool knows_shelf(const struct shop *s)
+/* ---- refunds and exchanges ---- */
+
+static bool has_rule(const struct shop *s, enum format_rule rule)
 {
-    return format_has_rule((uint32_t)engine_format(s->backend->engine), RULE_SHELF_IS_KNOWN);
+    return format_has_rule(engine_format(s->backend->engine), rule);
 }
 
-struct reply shop_refund(struct shop *s, uint64_t order, struct basket b, struct return_terms terms)
+static bool states(const struct return_terms *terms, enum shop_field field)
+{
+    return (terms->omitted & field) == 0 || (terms->asked & field) != 0;
+}
+
+static bool takes_shipped_first(const struct shop *s, const struct return_terms *terms)
+{
+    return states(terms, SHOP_SHIPPED) && terms->shipped_first && has_rule(s, RULE_SHELF_IS_KNOWN);
+}
+
+/* Like the gateway, the shop marks omitted fields only in a data format that knows the mark. */
+static uint8_t mark_omitted(const struct shop *s, const struct return_terms *terms)
+{
+    const struct command probe = {.kind = COMMAND_ORDER_REFUND, .omitted = COMMAND_FIELD_RESTOCK};
+    if (!command_can_be_applied(&probe, (uint32_t)engine_format(s->backend->engine))) {
+        return 0;
+    }
+    return (uint8_t)((states(terms, SHOP_RESTOCK) ? 0 : COMMAND_FIELD_RESTOCK) |
+                     (states(terms, SHOP_SHIPPED) ? 0 : COMMAND_FIELD_SHIPPED));
+}
+
+/* Returns whether the reply asks for a field that the request has left out, and notes that field. */
+static bool note_question(struct return_terms *terms, const struct reply *reply)
+{
+    static const enum shop_field fields[] = {[AMBIGUOUS_RETURN] = SHOP_RESTOCK,
+                                             [AMBIGUOUS_UNSHIPPED] = SHOP_RESTOCK,
+                                             [AMBIGUOUS_SHIPPED] = SHOP_SHIPPED,
+                                             [AMBIGUOUS_AMOUNT] = SHOP_AMOUNT};
+    if (reply->result != RESULT_AMBIGUOUS_REQUEST) {
+        return false;
+    }
+    CHECK(reply->detail < ARRAY_COUNT(fields));
+    bool is_new = !states(terms, fields[reply->detail]);
+    terms->asked |= fields[reply->detail];
+    return is_new;
+}
+
+static struct reply send_refund(struct shop *s, uint64_t order, struct basket b,
+                                const struct return_terms *terms)
 {
     struct command c = {.kind = COMMAND_ORDER_REFUND,
+                        .omitted = mark_omitted(s, terms),
                         .order_refund = {.order = order,
-                                         .restock = terms.restock,
-                                         .shipped_first = terms.shipped_first && knows_shelf(s)}};
-    c.order_refund.no_money = read_order(s, order)->status == ORDER_REFUNDED;
-    c.order_refund.lines_count = write_lines(b, false, c.order_refund.lines);
+                                         .restock = states(terms, SHOP_RESTOCK) && terms->restock,
+                                         .shipped_first = takes_shipped_first(s, terms)}};
+    if (states(terms, SHOP_AMOUNT)) {
+        c.order_refund.amount = terms->amount;
+        c.order_refund.no_money = terms->amount == 0;
+    }
+    if (states(terms, SHOP_LINES) || states(terms, SHOP_AMOUNT)) {
+        c.order_refund.lines_count = write_lines(b, false, c.order_refund.lines);
+    }
     return shop_send(s, &c);
 }
 
-struct reply shop_exchange(struct shop *s, uint64_t order, struct basket b,
-                           struct return_terms terms)
+struct reply shop_refund(struct shop *s, uint64_t order, struct basket b,
+                         struct return_terms *terms)
 {
-    struct command c = {.kind = COMMAND_ORDER_EXCHANGE,
-                        .order_exchange = {.order = order,
-                                           .waive_difference = true,
-                                           .restock = terms.restock,
-                                           .shipped_first = terms.shipped_first && knows_shelf(s)}};
+    struct reply reply;
+    do {
+        reply = send_refund(s, order, b, terms);
+    } while (note_question(terms, &reply));
+    return reply;
+}
+
+static struct reply send_exchange(struct shop *s, uint64_t order, struct basket b,
+                                  const struct return_terms *terms)
+{
+    struct command c = {
+        .kind = COMMAND_ORDER_EXCHANGE,
+        .omitted = mark_omitted(s, terms),
+        .order_exchange = {.order = order,
+                           .waive_difference = true,
+                           .restock = !states(terms, SHOP_RESTOCK) || terms->restock,
+                           .shipped_first = takes_shipped_first(s, terms)}};
     c.order_exchange.lines_count = write_lines(b, true, c.order_exchange.lines);
     return shop_send(s, &c);
 }
 
-struct reply shop_dispute(struct shop *s, uint64_t order, bool is_won)
+struct reply shop_exchange(struct shop *s, uint64_t order, struct basket b,
+                           struct return_terms *terms)
+{
+    struct reply reply;
+    do {
+        reply = send_exchange(s, order, b, terms);
+    } while (note_question(terms, &reply));
+    return reply;
+}
+
+struct reply shop_refund_amount(struct shop *s, uint64_t order, int64_t amount, bool is_goodwill)
+{
+    return shop_send(
+        s, &(struct command){
+               .kind = COMMAND_ORDER_REFUND,
+               .order_refund = {.order = order, .amount = amount, .goodwill = is_goodwill}});
+}
+
+struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total)
 {
     uint64_t paid_with = read_order(s, order)->paid_with;
-    const struct order_view *payer = read_order(s, paid_with != 0 ? paid_with : order);
+    uint64_t payer = paid_with != 0 ? paid_with : order;
     struct command c = {.kind = COMMAND_PAYMENT_REFUNDED,
-                        .payment_refunded = {.payment = payment_id(payer->id),
-                                             .order = payer->id,
-                                             .amount = is_won ? 0 : payer->amount,
+                        .payment_refunded = {.payment = payment_id(payer),
+                                             .order = payer,
+                                             .amount = total,
                                              .currency = "EUR",
                                              .as_of_ms = engine_time_ms(s->backend->engine) + 1}};
     return shop_send(s, &c);

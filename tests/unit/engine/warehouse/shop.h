@@ -10,6 +10,7 @@
 enum { CUP, SAUCER, PARTS, KIT = PARTS, SKUS };
 
 #define SHOP_PAYMENT_TIMEOUT_MS 60
+constexpr int64_t SHOP_UNIT_PRICE = 100; /* of every SKU */
 
 /* Units of each SKU. */
 struct basket {
@@ -39,6 +40,7 @@ struct sku_view shop_read_sku(const struct shop *s, int sku);
 enum order_status shop_read_order(const struct shop *s, uint64_t order, struct basket *held,
                                   struct basket *shipped);
 int64_t basket_parts(struct basket b, int part);
+int64_t basket_units(struct basket b);
 
 /* Gives the command a new idempotency key unless it has one, and sends it. */
 struct reply shop_send(struct shop *s, struct command *c);
@@ -53,15 +55,30 @@ struct reply shop_pay(struct shop *s, uint64_t order);
 /* kind: COMMAND_ORDER_SHIP or COMMAND_ORDER_UNSHIP. */
 struct reply shop_ship(struct shop *s, enum command_kind kind, uint64_t order, struct basket b);
 
+/* The optional fields of a refund or an exchange. */
+enum shop_field : uint8_t {
+    SHOP_RESTOCK = 1,
+    SHOP_SHIPPED = 2,
+    SHOP_AMOUNT = 4,
+    SHOP_LINES = 8, /* only with SHOP_AMOUNT, and for all units of the order */
+    SHOP_FIELDS = 15,
+};
+
+/* What the shop means, and what it does not say. */
 struct return_terms {
     bool restock, shipped_first;
+    int64_t amount;  /* of a refund */
+    uint8_t omitted; /* enum shop_field: the request has the gateway's default instead */
+    uint8_t asked;   /* set by the shop: the fields that it stated after a refusal asked for them */
 };
 /* If the order is refunded already, it only restocks. */
 struct reply shop_refund(struct shop *s, uint64_t order, struct basket b,
-                         struct return_terms terms);
+                         struct return_terms *terms);
 struct reply shop_exchange(struct shop *s, uint64_t order, struct basket b,
-                           struct return_terms terms);
-/* The payment platform reports a chargeback of the order's whole payment, or that the dispute was won. */
-struct reply shop_dispute(struct shop *s, uint64_t order, bool is_won);
+                           struct return_terms *terms);
+/* Refunds money, and names no units. */
+struct reply shop_refund_amount(struct shop *s, uint64_t order, int64_t amount, bool is_goodwill);
+/* The payment platform reports how much of the order's payment has gone back in all. */
+struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total);
 
 #endif

@@ -24,11 +24,15 @@ const char *violation_text(enum violation violation)
         [VIOLATION_SHIPPED] = "an order's shipped units are not those that have left",
         [VIOLATION_COUNT_SPOILED] = "a count was refused although staff booked nothing meanwhile",
         [VIOLATION_CONFIRMED] = "a confirmation does not report the units that are missing",
+        [VIOLATION_WRITTEN_OFF] = "units were written off unasked, or although they never arrived",
+        [VIOLATION_AMOUNT] = "a refund does not pay what the buyer is due",
+        [VIOLATION_DEBT] = "a failed refund has changed the order, or is not listed as owed",
+        [VIOLATION_QUESTION] = "a request with one meaning was refused as ambiguous",
     };
     return texts[violation];
 }
 
-static void require(struct warehouse *w, bool holds, enum violation violation)
+void warehouse_require(struct warehouse *w, bool holds, enum violation violation)
 {
     if (!holds && w->violation == VIOLATION_NONE) {
         w->violation = violation;
@@ -82,7 +86,7 @@ static void check_shipped(struct warehouse *w, const struct parcels *p)
     struct basket shipped;
     if (p->order != 0 && !w->is_older) {
         (void)shop_read_order(&w->shop, p->order, &held, &shipped);
-        require(w, memcmp(&shipped, &p->sent, sizeof shipped) == 0, VIOLATION_SHIPPED);
+        warehouse_require(w, memcmp(&shipped, &p->sent, sizeof shipped) == 0, VIOLATION_SHIPPED);
     }
 }
 
@@ -92,9 +96,9 @@ enum violation warehouse_check(struct warehouse *w)
     for (int part = 0; part < PARTS; part++) {
         const struct sku_view v = shop_read_sku(&w->shop, part);
         int64_t free = units_credible(w, part) - units_promised(w, part);
-        require(w, v.available - v.missing <= free && v.available <= MAX(free, 0),
-                VIOLATION_PHANTOM);
-        require(w, v.available >= MIN(v.floor, 0), VIOLATION_FLOOR);
+        warehouse_require(w, v.available - v.missing <= free && v.available <= MAX(free, 0),
+                          VIOLATION_PHANTOM);
+        warehouse_require(w, v.available >= MIN(v.floor, 0), VIOLATION_FLOOR);
     }
     for (const struct parcels *p = w->orders; p < w->orders + WAREHOUSE_ORDERS; p++) {
         check_shipped(w, p);
@@ -104,7 +108,7 @@ enum violation warehouse_check(struct warehouse *w)
 
 /* ---- stock ---- */
 
-static enum result book(struct warehouse *w, struct reply reply)
+enum result warehouse_book(struct warehouse *w, struct reply reply)
 {
     w->bookings += reply.result == RESULT_OK ? 1 : 0;
     return (enum result)reply.result;
@@ -112,7 +116,7 @@ static enum result book(struct warehouse *w, struct reply reply)
 
 void warehouse_book_delivery(struct warehouse *w, int part, int64_t units)
 {
-    CHECK(book(w, shop_adjust(&w->shop, part, units)) == RESULT_OK);
+    CHECK(warehouse_book(w, shop_adjust(&w->shop, part, units)) == RESULT_OK);
     w->shelves[part].arriving += units;
 }
 
@@ -143,7 +147,8 @@ void warehouse_lose(struct warehouse *w, int part, int64_t units)
 void warehouse_book_breakage(struct warehouse *w, int part)
 {
     struct shelf *s = &w->shelves[part];
-    if (s->broken > 0 && book(w, shop_write_off(&w->shop, part, s->broken)) != RESULT_OK) {
+    if (s->broken > 0 &&
+        warehouse_book(w, shop_write_off(&w->shop, part, s->broken)) != RESULT_OK) {
         s->lost += s->broken;
     }
     s->broken = 0;
@@ -200,14 +205,14 @@ enum result warehouse_send_count(struct warehouse *w, int part)
     }
     const struct reply reply = shop_send(&w->shop, &c);
     if (reply.result == RESULT_STALE_VERSION) {
-        require(w, w->bookings != s->count.bookings, VIOLATION_COUNT_SPOILED);
+        warehouse_require(w, w->bookings != s->count.bookings, VIOLATION_COUNT_SPOILED);
     } else { /* The warehouse has reported its losses, even if the engine refuses them. */
         s->lost -= s->count.lost;
     }
     if (reply.result == RESULT_OK && is_current(w, part)) {
         const struct sku_view v = shop_read_sku(&w->shop, part);
-        require(w, v.available - v.missing >= s->count.found - units_promised(w, part),
-                VIOLATION_OFF_SALE);
+        warehouse_require(w, v.available - v.missing >= s->count.found - units_promised(w, part),
+                          VIOLATION_OFF_SALE);
         w->current_counts++;
     }
     w->bookings += reply.result == RESULT_OK && reply.amount != 0 ? 1 : 0;
@@ -231,15 +236,17 @@ bool warehouse_is_done(const struct warehouse *w, const struct parcels *p)
 void warehouse_confirm(struct warehouse *w, struct parcels *p)
 {
     const struct reply reply = shop_pay(&w->shop, p->order);
+    p->money = (struct money){.paid = reply.amount};
     if (reply.result != RESULT_OK || reply.missing_units > 0) {
         return;
     }
     for (int part = 0; part < PARTS; part++) {
         int64_t backorders = MAX(-shop_read_sku(&w->shop, part).floor, 0);
-        require(w,
-                units_owed_to(w, p, part, ORDER_PAID) == 0 ||
-                    units_owed(w, part, ORDER_PAID) <= units_credible(w, part) + backorders,
-                VIOLATION_CONFIRMED);
+        warehouse_require(w,
+                          units_owed_to(w, p, part, ORDER_PAID) == 0 ||
+                              units_owed(w, part, ORDER_PAID) <=
+                                  units_credible(w, part) + backorders,
+                          VIOLATION_CONFIRMED);
     }
 }
 
@@ -261,8 +268,9 @@ void warehouse_pick(struct warehouse *w, struct parcels *p, struct basket b)
 enum result warehouse_ship(struct warehouse *w, struct parcels *p)
 {
     enum result result =
-        w->is_older ? RESULT_OK
-                    : book(w, shop_ship(&w->shop, COMMAND_ORDER_SHIP, p->order, p->picked));
+        w->is_older
+            ? RESULT_OK
+            : warehouse_book(w, shop_ship(&w->shop, COMMAND_ORDER_SHIP, p->order, p->picked));
     for (int sku = 0; result == RESULT_OK && sku < SKUS; sku++) {
         p->sent.of[sku] += p->picked.of[sku];
     }
@@ -270,11 +278,11 @@ enum result warehouse_ship(struct warehouse *w, struct parcels *p)
         w->shelves[part].present += basket_parts(p->picked, part);
     }
     p->picked = (struct basket){.of = {0}};
+    w->has_shipped = w->has_shipped || (result == RESULT_OK && !w->is_older);
     return result;
 }
 
-/* These sent units no longer belong to the order. */
-static void end_sent(struct warehouse *w, struct parcels *p, struct basket b, bool are_back)
+void warehouse_end_sent(struct warehouse *w, struct parcels *p, struct basket b, bool are_back)
 {
     for (int sku = 0; sku < SKUS; sku++) {
         p->sent.of[sku] -= b.of[sku];
@@ -286,59 +294,9 @@ static void end_sent(struct warehouse *w, struct parcels *p, struct basket b, bo
 
 enum result warehouse_unship(struct warehouse *w, struct parcels *p, struct basket b)
 {
-    enum result result = book(w, shop_ship(&w->shop, COMMAND_ORDER_UNSHIP, p->order, b));
+    enum result result = warehouse_book(w, shop_ship(&w->shop, COMMAND_ORDER_UNSHIP, p->order, b));
     if (result == RESULT_OK) {
-        end_sent(w, p, b, true);
+        warehouse_end_sent(w, p, b, true);
     }
     return result;
-}
-
-/* Which of the units that the order gives back are with its buyer. */
-static struct basket sent_among(const struct parcels *p, struct basket held, struct basket given,
-                                bool shipped_first)
-{
-    struct basket sent;
-    for (int sku = 0; sku < SKUS; sku++) {
-        int64_t stays = held.of[sku] - given.of[sku];
-        sent.of[sku] =
-            shipped_first ? MIN(given.of[sku], p->sent.of[sku]) : MAX(p->sent.of[sku] - stays, 0);
-    }
-    return sent;
-}
-
-enum result warehouse_refund(struct warehouse *w, struct parcels *p, struct basket b,
-                             struct return_terms terms)
-{
-    struct basket held;
-    struct basket shipped;
-    (void)shop_read_order(&w->shop, p->order, &held, &shipped);
-    const struct basket sent = sent_among(p, held, b, terms.shipped_first);
-    enum result result = book(w, shop_refund(&w->shop, p->order, b, terms));
-    bool is_refunded = shop_read_order(&w->shop, p->order, &held, &shipped) == ORDER_REFUNDED;
-    if (result == RESULT_OK && (terms.restock || !is_refunded)) {
-        end_sent(w, p, sent, terms.restock);
-    }
-    return result;
-}
-
-enum result warehouse_exchange(struct warehouse *w, struct parcels *p, struct basket wanted,
-                               struct return_terms terms)
-{
-    struct basket held;
-    struct basket given;
-    (void)shop_read_order(&w->shop, p->order, &held, &given);
-    for (int sku = 0; sku < SKUS; sku++) {
-        given.of[sku] = MAX(held.of[sku] - wanted.of[sku], 0);
-    }
-    const struct reply reply = shop_exchange(&w->shop, p->order, wanted, terms);
-    if (book(w, reply) == RESULT_OK) {
-        end_sent(w, p, sent_among(p, held, given, terms.shipped_first), terms.restock);
-        p->order = reply.order;
-    }
-    return (enum result)reply.result;
-}
-
-enum result warehouse_dispute(struct warehouse *w, struct parcels *p, bool is_won)
-{
-    return book(w, shop_dispute(&w->shop, p->order, is_won));
 }

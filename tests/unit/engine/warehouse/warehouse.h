@@ -5,7 +5,7 @@
 #ifndef TESTS_UNIT_ENGINE_WAREHOUSE_WAREHOUSE_H
 #define TESTS_UNIT_ENGINE_WAREHOUSE_WAREHOUSE_H
 
-#include "tests/unit/engine/warehouse/shop.h"
+#include "tests/unit/engine/warehouse/money.h"
 
 #define WAREHOUSE_ORDERS 6
 
@@ -18,6 +18,11 @@ enum violation {
     VIOLATION_SHIPPED,
     VIOLATION_COUNT_SPOILED,
     VIOLATION_CONFIRMED,
+    VIOLATION_WRITTEN_OFF,
+    VIOLATION_AMOUNT,
+    VIOLATION_DEBT,
+    VIOLATION_QUESTION,
+    VIOLATION_KINDS,
 };
 
 struct count {
@@ -41,15 +46,18 @@ struct parcels {
     uint64_t order;       /* 0: none */
     struct basket picked; /* taken off the shelf, and not yet booked as shipped */
     struct basket sent;   /* that have left; of a refunded order, those that can come back */
+    struct money money;
 };
 
 struct warehouse {
     struct shop shop;
-    bool is_older; /* data format 8: it reports no shipments, and uses the older count forms */
+    bool is_older;    /* data format 8: it reports no shipments, and uses the older count forms */
+    bool has_shipped; /* it has reported a shipment */
     struct shelf shelves[PARTS];
     struct parcels orders[WAREHOUSE_ORDERS];
     uint64_t bookings;        /* commands that may have moved a shelf */
     uint64_t current_counts;  /* after which no unit may be off sale */
+    uint64_t questions;       /* requests that the engine has refused as ambiguous */
     enum violation violation; /* the first */
 };
 
@@ -58,6 +66,10 @@ const char *violation_text(enum violation violation);
 void warehouse_open(struct warehouse *w, struct shop_backend *backend, uint32_t format);
 /* Compares the engine with the shelves. Returns the first violation since the warehouse was opened. */
 enum violation warehouse_check(struct warehouse *w);
+/* Notes the violation unless the condition holds. */
+void warehouse_require(struct warehouse *w, bool holds, enum violation violation);
+/* Notes that the command may have moved a shelf. Returns its result. */
+enum result warehouse_book(struct warehouse *w, struct reply reply);
 
 void warehouse_book_delivery(struct warehouse *w, int part, int64_t units);
 void warehouse_put_away(struct warehouse *w, int part);
@@ -81,11 +93,7 @@ void warehouse_pick(struct warehouse *w, struct parcels *p, struct basket b);
 enum result warehouse_ship(struct warehouse *w, struct parcels *p);
 /* The carrier has not collected these units. They are booked, and wait to be put away. */
 enum result warehouse_unship(struct warehouse *w, struct parcels *p, struct basket b);
-/* With restocking, the units that had left are back, and wait to be put away. */
-enum result warehouse_refund(struct warehouse *w, struct parcels *p, struct basket b,
-                             struct return_terms terms);
-enum result warehouse_exchange(struct warehouse *w, struct parcels *p, struct basket wanted,
-                               struct return_terms terms);
-enum result warehouse_dispute(struct warehouse *w, struct parcels *p, bool is_won);
+/* These sent units no longer belong to the order. If they are back, they wait to be put away. */
+void warehouse_end_sent(struct warehouse *w, struct parcels *p, struct basket b, bool are_back);
 
 #endif
