@@ -37,11 +37,13 @@ void money_execute_debt(struct money *m)
     m->refunded += m->debt;
     m->last_refund = m->debt;
     m->debt = 0;
+    m->failed = 0;
 }
 
 void money_fail_last_refund(struct money *m)
 {
     m->refunded -= m->last_refund;
     m->debt += m->last_refund;
+    m->failed = m->last_refund;
     m->last_refund = 0;
 }

@@ -21,6 +21,7 @@ struct money {
     int64_t refunded;    /* by the platform, without a chargeback */
     int64_t last_refund; /* of that: the shop's latest refund, which can still fail */
     int64_t debt;        /* recorded by the shop, and not yet refunded by the platform */
+    int64_t failed;      /* of that: what the platform has failed to refund */
     bool is_disputed;    /* the platform has taken the rest back, and refunds nothing meanwhile */
     enum irregularity irregularity;
     struct basket advanced; /* the unit of IRREGULAR_ADVANCE, until it is taken back */

@@ -30,6 +30,12 @@ static void check_on_hand(struct warehouse *w, struct on_hand before, bool state
     }
 }
 
+static bool has_backorders(const struct warehouse *w)
+{
+    return shop_read_sku(&w->shop, CUP).available < 0 ||
+           shop_read_sku(&w->shop, SAUCER).available < 0;
+}
+
 /* ---- what the shop records ---- */
 
 /* The units that an order gives back. */
@@ -95,8 +101,9 @@ enum result returns_refund(struct warehouse *w, struct parcels *p, struct basket
     complete_terms(p, &given, given.units == basket_units(held), fee, &terms);
 
     const struct on_hand before = read_on_hand(w);
+    bool has_unshipped =
+        (w->has_shipped || has_backorders(w)) && basket_units(given.sent) < given.units;
     const struct reply reply = shop_refund(&w->shop, p->order, b, &terms);
-    bool has_unshipped = w->has_shipped && basket_units(given.sent) < given.units;
     check_questions(w, &terms,
                     (uint8_t)((given.has_two_meanings ? SHOP_SHIPPED : 0) |
                               (has_unshipped ? SHOP_RESTOCK : 0) |
@@ -191,6 +198,7 @@ void returns_execute(struct warehouse *w, struct parcels *p)
 {
     money_execute_debt(&p->money);
     (void)report(w, p, p->money.refunded);
+    warehouse_require(w, shop_read_debt(&w->shop, p->order) == 0, VIOLATION_DEBT);
 }
 
 void returns_fail(struct warehouse *w, struct parcels *p)
@@ -204,6 +212,7 @@ void returns_fail(struct warehouse *w, struct parcels *p)
                       shop_read_order(&w->shop, p->order, &held[1], &shipped) == status &&
                           basket_units(held[1]) == basket_units(held[0]),
                       VIOLATION_DEBT);
+    warehouse_require(w, shop_read_debt(&w->shop, p->order) == p->money.failed, VIOLATION_DEBT);
 }
 
 enum result returns_dispute(struct warehouse *w, struct parcels *p, bool is_won)

@@ -125,6 +125,27 @@ enum order_status shop_read_order(const struct shop *s, uint64_t order, struct b
     return v->status;
 }
 
+/* After an exchange, that is another order. */
+static uint64_t find_payer(const struct shop *s, uint64_t order)
+{
+    uint64_t paid_with = read_order(s, order)->paid_with;
+    return paid_with != 0 ? paid_with : order;
+}
+
+int64_t shop_read_debt(const struct shop *s, uint64_t order)
+{
+    uint64_t payer = find_payer(s, order);
+    uint64_t cursor = 0;
+    struct return_view v;
+    do {
+        if (engine_list_returns(s->backend->engine, &cursor, &v, 1) == 1 && v.order == payer &&
+            str_equal(v.reason, STR_LITERAL("REFUND_FAILED"))) {
+            return v.amount - v.refunded_amount;
+        }
+    } while (cursor != 0);
+    return 0;
+}
+
 /* ---- stock ---- */
 
 struct reply shop_set_floor(struct shop *s, int part, int64_t floor)
@@ -303,8 +324,7 @@ struct reply shop_refund_amount(struct shop *s, uint64_t order, int64_t amount, 
 
 struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total)
 {
-    uint64_t paid_with = read_order(s, order)->paid_with;
-    uint64_t payer = paid_with != 0 ? paid_with : order;
+    uint64_t payer = find_payer(s, order);
     struct command c = {.kind = COMMAND_PAYMENT_REFUNDED,
                         .payment_refunded = {.payment = payment_id(payer),
                                              .order = payer,

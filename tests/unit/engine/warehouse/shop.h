@@ -39,6 +39,8 @@ struct sku_view shop_read_sku(const struct shop *s, int sku);
  * Of a refunded order, they are the units that can come back. */
 enum order_status shop_read_order(const struct shop *s, uint64_t order, struct basket *held,
                                   struct basket *shipped);
+/* The money of failed refunds that the engine lists as owed to the order's buyer. */
+int64_t shop_read_debt(const struct shop *s, uint64_t order);
 int64_t basket_parts(struct basket b, int part);
 int64_t basket_units(struct basket b);
 

@@ -26,7 +26,8 @@ const char *violation_text(enum violation violation)
         [VIOLATION_CONFIRMED] = "a confirmation does not report the units that are missing",
         [VIOLATION_WRITTEN_OFF] = "units were written off unasked, or although they never arrived",
         [VIOLATION_AMOUNT] = "a refund does not pay what the buyer is due",
-        [VIOLATION_DEBT] = "a failed refund has changed the order, or is not listed as owed",
+        [VIOLATION_DEBT] =
+            "a failed refund has changed the order, or its debt is not listed correctly",
         [VIOLATION_QUESTION] = "a request with one meaning was refused as ambiguous",
     };
     return texts[violation];
@@ -230,7 +231,7 @@ bool warehouse_is_done(const struct warehouse *w, const struct parcels *p)
             return false;
         }
     }
-    return true;
+    return p->money.failed == 0;
 }
 
 void warehouse_confirm(struct warehouse *w, struct parcels *p)

@@ -83,7 +83,7 @@ void warehouse_look_up(struct warehouse *w, int part);
 void warehouse_take_count(struct warehouse *w, int part);
 enum result warehouse_send_count(struct warehouse *w, int part);
 
-/* Whether the order needs nothing from the shelves any more, so that the warehouse can forget it. */
+/* Whether the order needs nothing from the shelves any more and has no failed refund, so that the warehouse can forget it. */
 bool warehouse_is_done(const struct warehouse *w, const struct parcels *p);
 /* Confirms an unpaid order, and checks the units that the reply reports as missing. */
 void warehouse_confirm(struct warehouse *w, struct parcels *p);
