@@ -30,10 +30,10 @@ bool tls_is_mode_chosen(const char *url, const PQconninfoOption *options)
 bool tls_is_loopback(const struct sockaddr *address)
 {
     if (address->sa_family == AF_INET) {
-        const struct in_addr *v4 = &((const struct sockaddr_in *)address)->sin_addr;
+        const struct in_addr *v4 = &((const struct sockaddr_in *)(const void *)address)->sin_addr;
         return ntohl(v4->s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
     }
-    const struct in6_addr *v6 = &((const struct sockaddr_in6 *)address)->sin6_addr;
+    const struct in6_addr *v6 = &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr;
     return IN6_IS_ADDR_LOOPBACK(v6) ||
            (IN6_IS_ADDR_V4MAPPED(v6) && v6->s6_addr[12] == IN_LOOPBACKNET);
 }
