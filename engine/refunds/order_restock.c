@@ -21,6 +21,7 @@
 #include "engine/sales/stock.h"
 #include "engine/shelf/shelf.h"
 #include "engine/shelf/shortfall.h"
+#include "engine/shelf/to_restock.h"
 #include "engine/state/derived.h"
 
 bool order_restock_is_meant(const struct engine *e, const struct command *c, uint32_t slot)
@@ -63,6 +64,18 @@ static void add_counted_units(const struct engine *e, uint32_t slot, struct plan
         p->whole = p->whole && p->units[i] == p->left[i].quantity;
     }
     p->whole = p->whole && p->amount == p->amount_left;
+}
+
+/* A count has seen only some parts of these kits. Those stay on hand when the kits are written off again. */
+static void keep_counted_parts(struct engine *e, uint32_t slot, const struct plan *p)
+{
+    struct demand d;
+    plan_demand(e, p, &d);
+    for (const struct demand_item *item = d.item; item < d.item + d.count; item++) {
+        if (shelf_was_counted_after(e, item->sku, order_shelf_at(e, slot)->written_off_event)) {
+            to_restock_add(e, item->sku, item->held - item->shipped);
+        }
+    }
 }
 
 enum result order_restock(struct engine *e, const struct command *c, uint32_t slot, struct reply *r)
@@ -108,6 +121,7 @@ enum result order_restock(struct engine *e, const struct command *c, uint32_t sl
         write_off.order_refund.restock = false;
         plan_rest(e, pair.units, &p);
         p.were_gone = true;
+        keep_counted_parts(e, pair.units, &p);
         order_apply_refund(e, pair.units, &p, &write_off);
     }
     order_reply(order_at(e, slot), r);

@@ -541,6 +541,23 @@ static void end_to_restock(struct model *m, const struct model_order *o,
     }
 }
 
+/* What a count has seen of the order's unshipped units stays on hand when they are written off again. */
+static void keep_counted_parts(struct model *m, const struct model_order *o)
+{
+    struct model_units unshipped = {};
+    for (uint32_t i = 0; i < o->lines_count; i++) {
+        uint32_t held = o->lines[i].quantity - o->lines[i].refunded;
+        model_units_add_shipped(m, &unshipped, o->lines[i].sku, held - o->lines[i].shipped, 0);
+    }
+    for (int i = 0; m->records_shipments && i < unshipped.count; i++) {
+        int part = unshipped.skus[i];
+        if (model_was_counted(m, o, part)) {
+            m->skus[part].to_restock =
+                MIN(m->skus[part].to_restock + unshipped.of[part], STOCK_MAX);
+        }
+    }
+}
+
 static void regain(struct model *m, int order, int64_t amount, const struct command *c,
                    struct str by, struct str reason)
 {
@@ -659,6 +676,7 @@ static enum result restock(struct model *m, int order, const struct command *c, 
         struct plan rest = plan_rest(holder, holder);
         rest.were_gone = true;
         write_off.order_refund.restock = false;
+        keep_counted_parts(m, holder);
         give_back(m, pair.units, &rest, &write_off);
     }
     m->reached[named.whole ? PATH_RESTOCKED : PATH_RESTOCKED_SOME]++;
