@@ -17,6 +17,7 @@
  *
  * Since format 10, an order gets back only what disputes have taken, or what the report calls "chargeback" or "withdrawn". The rest
  * of a fall is a failed refund: the order stays as it is, and failed_refund.c lists the money as owed until the total rises again.
+ * A fall that either could explain alone is refused until the report has a reason.
  *
  * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
  * payment that is not among them changes nothing, like one without a time: the shop may have recorded
@@ -88,8 +89,9 @@ static bool has_reason(const struct command *c, const char *reason)
 
 /* What a lower total means for an order. */
 struct fall {
-    int64_t regained; /* the order has given back so much less */
-    int64_t failed;   /* it still owes so much */
+    int64_t regained;  /* the order has given back so much less */
+    int64_t failed;    /* it still owes so much */
+    bool is_ambiguous; /* all of `regained` can just as well have failed */
 };
 
 /* was: the total before this one, which is lower. */
@@ -109,7 +111,14 @@ static struct fall divide_fall(const struct engine *e, const struct command *c, 
         return (struct fall){.failed = part_of(reported, total, refunded_of(e, slot))};
     }
     int64_t won = MIN(again, claim.disputed);
-    return (struct fall){.regained = won, .failed = again - won};
+    return (struct fall){
+        .regained = won, .failed = again - won, .is_ambiguous = refunds_cover_it && won > 0};
+}
+
+static enum result refuse_fall(struct reply *r)
+{
+    r->detail = AMBIGUOUS_FALL;
+    return RESULT_AMBIGUOUS_REQUEST;
 }
 
 /* Checks the room for a fall with a failed refund. */
@@ -132,6 +141,9 @@ static enum result regain_of_order(struct engine *e, const struct command *c, ui
         return RESULT_AMOUNT_MISMATCH;
     }
     const struct fall fall = divide_fall(e, c, slot, was, before);
+    if (fall.is_ambiguous) {
+        return refuse_fall(r);
+    }
     int64_t refunded = refunded_of(e, slot);
     enum result result = fall.failed > 0 ? check_room(e, c, slot, fall, r) : RESULT_OK;
     if (result == RESULT_OK && fall.regained > 0) {
@@ -202,10 +214,13 @@ static enum result regain_of_anew(struct engine *e, const struct command *c,
     bool both = money->listed != 0 && c->payment_refunded.amount < money->before &&
                 memcmp(currency, c->payment_refunded.currency, CURRENCY_SIZE) == 0 &&
                 memcmp(currency, returnable_at(e, money->listed)->currency, CURRENCY_SIZE) == 0;
+    const struct fall fall = divide_fall(e, c, money->anew, was, money->before);
+    if (both && fall.is_ambiguous) {
+        return refuse_fall(r);
+    }
     int64_t events = 0;
     enum result result = both ? order_regain_events(e, money->anew, &events, r) : RESULT_OK;
-    if (both && result == RESULT_OK &&
-        divide_fall(e, c, money->anew, was, money->before).failed > 0) {
+    if (both && result == RESULT_OK && fall.failed > 0) {
         events += 2;
         result = payment_list_room(e) < 2 ? refuse_capacity(r, LIMIT_RETURNS) : RESULT_OK;
     }

@@ -64,10 +64,16 @@ const char *deduction_explanation(uint32_t deduction)
 
 const char *ambiguity_field(uint32_t ambiguity)
 {
-    if (ambiguity == AMBIGUOUS_SHIPPED) {
+    switch (ambiguity) {
+    case AMBIGUOUS_SHIPPED:
         return "shipped";
+    case AMBIGUOUS_AMOUNT:
+        return "amount";
+    case AMBIGUOUS_FALL:
+        return "reason";
+    default:
+        return "restock";
     }
-    return ambiguity == AMBIGUOUS_AMOUNT ? "amount" : "restock";
 }
 
 /* Release 0.7.0 sends and expects RESULT_ORDER_OUTDATED as a detail of RESULT_INVALID, and runs beside this one in an upgrade. */

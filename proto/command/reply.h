@@ -50,6 +50,7 @@ enum ambiguity : uint8_t {
     AMBIGUOUS_UNSHIPPED = 2, /* `restock`: a refund gives back units that have not been shipped */
     AMBIGUOUS_SHIPPED = 3,   /* `shipped`: the order line `line` has shipped and unshipped units */
     AMBIGUOUS_AMOUNT = 4,    /* `amount`: an earlier refund may have been for these units */
+    AMBIGUOUS_FALL = 5,      /* `reason`: a lower total can be a won dispute or a failed refund */
 };
 /* Returns the name of the field that settles the ambiguity. */
 const char *ambiguity_field(uint32_t ambiguity);

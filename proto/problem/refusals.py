@@ -502,12 +502,16 @@ STATE = (
                      "key."),
     Problem("AMBIGUOUS_REQUEST", 409, "The request has two meanings", result=49,
             fields=(Field("field", "string", "ambiguity_field(r->detail)",
-                          about="what the request must state: `restock`, `shipped` or `amount`"), LINE,
+                          about="what the request must state: `restock`, `shipped`, `amount` or `reason`"), LINE,
                     Field("amount", "integer", "r->amount", "r->detail == AMBIGUOUS_AMOUNT", "what was paid for the units"),
                     Field("unassigned_amount", "integer", "r->refunded_amount", "r->detail == AMBIGUOUS_AMOUNT",
                           "the refunded money that belongs to no units and is not goodwill"),
                     CURRENCY._replace(when="r->detail == AMBIGUOUS_AMOUNT")),
             cases={
+                "r->detail == AMBIGUOUS_FALL":
+                    Says("The lower total can be a won dispute or a failed refund.",
+                         "Send the `reason` `chargeback` if the money is yours again, or `refund` if you still owe it.",
+                         "add --reason chargeback if the money is yours again, or --reason refund if you still owe it"),
                 "r->detail == AMBIGUOUS_UNSHIPPED && r->amount > 0":
                     Says("This amount is all that the order has left, so the refund also gives back units that are not recorded "
                          "as shipped.",
@@ -541,8 +545,8 @@ STATE = (
                          "add --amount with the money to refund now: what was paid for the units, or less if the earlier "
                          "refund was for them"),
             },
-            cause="A refund or an exchange leaves out a field whose value decides what happens to units or money. Nothing was "
-                  "changed.",
+            cause="A refund, an exchange or a report of a lower refunded total leaves out a field whose value decides what "
+                  "happens to units or money. Nothing was changed.",
             solution="Repeat the request with the field that `field` names. `detail` explains both values. You can use the "
                      "same idempotency key."),
     Problem("ORDER_OUTDATED", 409, "The order may be outdated",

@@ -346,7 +346,7 @@ PAYMENTS = {
         - `payment.refunded`: `ARCHIVE_AWAY` (the paid order), `NOT_FOUND` (payment), `AMOUNT_MISMATCH` (other currency),
           `BACKLOG_FULL`.
         """,
-        problems="INVALID_SIGNATURE, STALE_TIMESTAMP, ARCHIVE_AWAY, BACKLOG_FULL, CAPACITY"),
+        problems="INVALID_SIGNATURE, STALE_TIMESTAMP, ARCHIVE_AWAY, AMBIGUOUS_REQUEST, BACKLOG_FULL, CAPACITY"),
     "payOrder": Doc(
         """
         A [shop system](../guides/shop-system.md) confirms a payment with this request, and `payment_id` makes a retry safe. If

@@ -15,9 +15,9 @@ export class HoldfastError extends Error {
     }
 }
 
-/** What a refund or an exchange has left open. Amounts are in minor units. */
+/** What a refund, an exchange or a report of a lower refunded total has left open. Amounts are in minor units. */
 export type Ambiguity =
-    | { field: "restock" }
+    | { field: "restock" | "reason" }
     /** `line` counts from 1. */
     | { field: "shipped", line: number }
     /** `amount` was paid for the units. `unassigned_amount` was refunded earlier, belongs to no units and is not goodwill. */

@@ -399,6 +399,23 @@ static int64_t failed_part(struct model *m, const struct command *c, const struc
     return failed;
 }
 
+/* Whether the order would get money back although failed refunds explain the lower total just as well. */
+static bool needs_reason(struct model *m, const struct command *c, const struct model_order *o,
+                         int64_t was, int64_t before, struct reply *r)
+{
+    int64_t again;
+    (void)failed_part(m, c, o, was, before, &again);
+    int64_t refunds =
+        within(0, was - before, o->amount) - find_total(m, c->payment_refunded.payment)->disputed;
+    bool needs = format_has_rule(m->format, RULE_FAILED_REFUND_STAYS_OWED) && again > 0 &&
+                 !says(c, "chargeback") && !says(c, "withdrawn") &&
+                 came_again(was, c->payment_refunded.amount, before, o->amount) <= refunds;
+    if (needs) {
+        r->detail = AMBIGUOUS_FALL;
+    }
+    return needs;
+}
+
 static enum result regain_order(struct model *m, const struct command *c, int order, int64_t was,
                                 int64_t before, struct reply *r)
 {
@@ -412,6 +429,9 @@ static enum result regain_order(struct model *m, const struct command *c, int or
     if (strcmp(o->currency, c->payment_refunded.currency) != 0) {
         model_order_reply(o, r);
         return RESULT_AMOUNT_MISMATCH;
+    }
+    if (needs_reason(m, c, o, was, before, r)) {
+        return RESULT_AMBIGUOUS_REQUEST;
     }
     int holder = order, events = 0;
     if (again > 0 && model_plan_regain(m, order, &holder, &events, r) == RESULT_ARCHIVED) {
@@ -500,6 +520,9 @@ static enum result regain(struct model *m, const struct command *c, struct model
         const char *currency = m->orders[money.anew].currency;
         bool both = money.listed >= 0 && now < money.before && strcmp(currency, p->currency) == 0 &&
                     strcmp(currency, c->payment_refunded.currency) == 0;
+        if (both && needs_reason(m, c, &m->orders[money.anew], was, money.before, r)) {
+            return RESULT_AMBIGUOUS_REQUEST;
+        }
         int holder, events = 0;
         enum result first =
             both ? model_plan_regain(m, money.anew, &holder, &events, r) : RESULT_OK;

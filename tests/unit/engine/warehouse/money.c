@@ -20,7 +20,7 @@ int64_t money_due_for(const struct money *m, struct basket units)
 bool money_is_in_doubt(const struct money *m)
 {
     return basket_units(m->advanced) > 0 || m->irregularity == IRREGULAR_SCRATCH ||
-           m->irregularity == IRREGULAR_EXCHANGE;
+           m->irregularity == IRREGULAR_UNKNOWN;
 }
 
 void money_record_refund(struct money *m, struct basket units, int64_t amount)

@@ -13,7 +13,7 @@ enum irregularity : uint8_t {
     IRREGULAR_SCRATCH,  /* the shop has refunded a little for a flaw */
     IRREGULAR_GOODWILL, /* the same, and it has marked that refund as goodwill */
     IRREGULAR_FEE,      /* the shop has kept a fee for a unit that it took back */
-    IRREGULAR_EXCHANGE, /* the model no longer knows what was paid for each unit */
+    IRREGULAR_UNKNOWN,  /* after an exchange, or a won dispute that restored fewer units */
 };
 
 struct money {
@@ -23,6 +23,7 @@ struct money {
     int64_t debt;        /* recorded by the shop, and not yet refunded by the platform */
     int64_t failed;      /* of that: what the platform has failed to refund */
     bool is_disputed;    /* the platform has taken the rest back, and refunds nothing meanwhile */
+    int64_t disputed_units; /* that the order held before that */
     enum irregularity irregularity;
     struct basket advanced; /* the unit of IRREGULAR_ADVANCE, until it is taken back */
 };

@@ -113,7 +113,7 @@ enum result returns_refund(struct warehouse *w, struct parcels *p, struct basket
     }
 
     check_on_hand(w, before, states_write_off(&terms));
-    bool is_known = money->irregularity != IRREGULAR_EXCHANGE;
+    bool is_known = money->irregularity != IRREGULAR_UNKNOWN;
     warehouse_require(w,
                       is_known ? reply.amount == terms.amount : reply.amount <= money_left(money),
                       VIOLATION_AMOUNT);
@@ -151,7 +151,7 @@ enum result returns_exchange(struct warehouse *w, struct parcels *p, struct bask
     check_on_hand(w, before, states_write_off(&terms));
     warehouse_require(w, reply.refunded_amount <= money_left(&p->money), VIOLATION_AMOUNT);
     p->money.debt += reply.refunded_amount;
-    p->money.irregularity = IRREGULAR_EXCHANGE;
+    p->money.irregularity = IRREGULAR_UNKNOWN;
     warehouse_end_sent(w, p, given.sent, terms.restock);
     p->order = reply.order;
     return RESULT_OK;
@@ -172,10 +172,11 @@ void returns_refund_scratch(struct warehouse *w, struct parcels *p, bool is_good
 
 /* ---- what the platform reports ---- */
 
-static enum result report(struct warehouse *w, const struct parcels *p, int64_t total)
+static enum result report(struct warehouse *w, const struct parcels *p, int64_t total,
+                          const char *reason)
 {
     const struct on_hand before = read_on_hand(w);
-    enum result result = warehouse_book(w, shop_report_refunded(&w->shop, p->order, total));
+    enum result result = warehouse_book(w, shop_report_refunded(&w->shop, p->order, total, reason));
     check_on_hand(w, before, false);
     return result;
 }
@@ -191,13 +192,13 @@ void returns_advance(struct warehouse *w, struct parcels *p, int sku)
     money->advanced.of[sku] = 1;
     money->refunded += SHOP_UNIT_PRICE;
     money->last_refund = 0;
-    (void)report(w, p, money->refunded);
+    (void)report(w, p, money->refunded, "refund");
 }
 
 void returns_execute(struct warehouse *w, struct parcels *p)
 {
     money_execute_debt(&p->money);
-    (void)report(w, p, p->money.refunded);
+    (void)report(w, p, p->money.refunded, "refund");
     warehouse_require(w, shop_read_debt(&w->shop, p->order) == 0, VIOLATION_DEBT);
 }
 
@@ -207,7 +208,7 @@ void returns_fail(struct warehouse *w, struct parcels *p)
     struct basket shipped;
     enum order_status status = shop_read_order(&w->shop, p->order, &held[0], &shipped);
     money_fail_last_refund(&p->money);
-    (void)report(w, p, p->money.refunded);
+    (void)report(w, p, p->money.refunded, "refund");
     warehouse_require(w,
                       shop_read_order(&w->shop, p->order, &held[1], &shipped) == status &&
                           basket_units(held[1]) == basket_units(held[0]),
@@ -215,8 +216,26 @@ void returns_fail(struct warehouse *w, struct parcels *p)
     warehouse_require(w, shop_read_debt(&w->shop, p->order) == p->money.failed, VIOLATION_DEBT);
 }
 
+static int64_t count_held(const struct warehouse *w, const struct parcels *p)
+{
+    struct basket held;
+    struct basket shipped;
+    (void)shop_read_order(&w->shop, p->order, &held, &shipped);
+    return basket_units(held);
+}
+
 enum result returns_dispute(struct warehouse *w, struct parcels *p, bool is_won)
 {
-    p->money.is_disputed = !is_won;
-    return report(w, p, is_won ? p->money.refunded : p->money.paid);
+    struct money *money = &p->money;
+    if (!is_won) {
+        money->is_disputed = true;
+        money->disputed_units = count_held(w, p);
+        return report(w, p, money->paid, "chargeback");
+    }
+    enum result result = report(w, p, money->refunded, "chargeback");
+    if (money->is_disputed && count_held(w, p) != money->disputed_units) {
+        money->irregularity = IRREGULAR_UNKNOWN;
+    }
+    money->is_disputed = false;
+    return result;
 }

@@ -322,7 +322,7 @@ struct reply shop_refund_amount(struct shop *s, uint64_t order, int64_t amount, 
                .order_refund = {.order = order, .amount = amount, .goodwill = is_goodwill}});
 }
 
-struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total)
+struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total, const char *reason)
 {
     uint64_t payer = find_payer(s, order);
     struct command c = {.kind = COMMAND_PAYMENT_REFUNDED,
@@ -331,5 +331,10 @@ struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total)
                                              .amount = total,
                                              .currency = "EUR",
                                              .as_of_ms = engine_time_ms(s->backend->engine) + 1}};
+    const struct reply reply = shop_send(s, &c);
+    if (reply.result != RESULT_AMBIGUOUS_REQUEST) {
+        return reply;
+    }
+    c.payment_refunded.reason = str_from(reason);
     return shop_send(s, &c);
 }

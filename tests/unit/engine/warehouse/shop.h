@@ -80,7 +80,9 @@ struct reply shop_exchange(struct shop *s, uint64_t order, struct basket b,
                            struct return_terms *terms);
 /* Refunds money, and names no units. */
 struct reply shop_refund_amount(struct shop *s, uint64_t order, int64_t amount, bool is_goodwill);
-/* The payment platform reports how much of the order's payment has gone back in all. */
-struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total);
+/* The payment platform reports how much of the order's payment has gone back in all. The shop passes the reason on only if a
+ * refusal asks for it. */
+struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total,
+                                  const char *reason);
 
 #endif
