@@ -9,7 +9,7 @@
 
 /* Bytes of tables and indexes for each unit of a limit: {plain, largest}. */
 static const uint64_t unit_sizes[LIMIT_EVENTS + 1][2] = {
-    [LIMIT_SKUS] = {360, 884},    [LIMIT_SALES] = {2392, 9874},
+    [LIMIT_SKUS] = {360, 892},    [LIMIT_SALES] = {2392, 9874},
     [LIMIT_USERS] = {74, 629},    [LIMIT_ELIGIBILITIES] = {50, 301},
     [LIMIT_ORDERS] = {180, 1620}, [LIMIT_IDEMPOTENCY] = {116, 190},
     [LIMIT_LEASES] = {183, 183},  [LIMIT_EVENTS] = {58, 2007},
