@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "engine/state/status.h"
@@ -325,12 +326,13 @@ struct reply shop_refund_amount(struct shop *s, uint64_t order, int64_t amount, 
 struct reply shop_report_refunded(struct shop *s, uint64_t order, int64_t total, const char *reason)
 {
     uint64_t payer = find_payer(s, order);
+    s->reported_ms = MAX(s->reported_ms, engine_time_ms(s->backend->engine)) + 1;
     struct command c = {.kind = COMMAND_PAYMENT_REFUNDED,
                         .payment_refunded = {.payment = payment_id(payer),
                                              .order = payer,
                                              .amount = total,
                                              .currency = "EUR",
-                                             .as_of_ms = engine_time_ms(s->backend->engine) + 1}};
+                                             .as_of_ms = s->reported_ms}};
     const struct reply reply = shop_send(s, &c);
     if (reply.result != RESULT_AMBIGUOUS_REQUEST) {
         return reply;

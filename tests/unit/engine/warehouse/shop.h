@@ -27,7 +27,8 @@ struct shop_backend {
 
 struct shop {
     struct shop_backend *backend;
-    uint64_t commands; /* numbers the idempotency keys */
+    uint64_t commands;   /* numbers the idempotency keys */
+    int64_t reported_ms; /* the time of the platform's last report, which is unique */
 };
 
 /* Raises the data format, and creates the SKUs and the catalogue. */
