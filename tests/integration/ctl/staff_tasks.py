@@ -41,6 +41,7 @@ manager: sale put queue --currency EUR --offer none=1 --allocation line {OPEN}
 admin: eligibility grant launch member
 admin: denylist add reseller --until +30d --yes
 admin: denylist remove reseller --yes
+admin: lease release vendure-database --owner shop --token $token
 admin: line enter queue waiter none
 manager support viewer: line list queue
 support: line show queue waiter
@@ -170,7 +171,8 @@ def main(build):
         c.stage.wait_ready()
         c.wait("PostgreSQL is connected", lambda: c.ctl_succeeds("persist", "status"))
         pathlib.Path(c.path("new.csv")).write_text("sku,title\nnone,Sold out\n")
-        values = {"dir": c.stage.folder}
+        lease = c.ctl_json("lease", "acquire", "vendure-database", "--owner", "shop", "--ttl", "1h")
+        values = {"dir": c.stage.folder, "token": str(lease["fencing_token"])}
         run_tasks(c, server, url, values)
         # The two paid units are still on the shelf, so they are among the 100 that were counted.
         mug = c.ctl_json("sku", "get", "mug")
