@@ -12,7 +12,7 @@
 #include "tools/ctl/setup/setup.h"
 
 /* Nothing could renew it on all hosts at once. */
-constexpr long LIFETIME_DAYS = 100 * 365;
+constexpr long LIFETIME_DAYS = 100L * 365;
 
 struct request {
     char port[8];
