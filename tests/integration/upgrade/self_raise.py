@@ -68,6 +68,11 @@ class Week:
                 node.start()
         self.cluster.wait_ready()
 
+    def resume_without_postgres(self):
+        """After a start of all nodes, the cluster is on hold until it can compare itself with PostgreSQL."""
+        self.cluster.wait("the hold", lambda: "on hold" in self.cluster.ctl("status", status=None).stdout)
+        self.cluster.ctl("cluster", "resume", "--no-postgres", "--yes")
+
     def wait_for_renewal(self):
         def is_renewed():
             lease = self.leases().get(LEASE)
@@ -163,6 +168,7 @@ def test_postgres(stack):
     server.run("stop")
     for days in 3.6, 3.6:
         week.pass_days(days)
+        week.resume_without_postgres()
         week.wait_for_renewal()
         week.wait_for_obstacle("cannot check whether PostgreSQL", counts=True)
     assert week.now() > due and week.format()["format"] == 9
