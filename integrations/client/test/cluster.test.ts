@@ -8,7 +8,10 @@ import { Cluster } from "./support/cluster.js"
 
 describe("with a cluster", { timeout: 400_000 }, () => {
     const cluster = new Cluster()
-    before(() => cluster.start())
+    before(async () => {
+        await cluster.start()
+        await cluster.ctl("cluster", "format", "raise", "--to", "10", "--yes")
+    })
     after(() => cluster.stop())
     // The first part waits for ten seconds, in which the others run.
     describe("together", { concurrency: true }, () => {

@@ -7097,7 +7097,7 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "AMBIGUOUS_REQUEST";
-            /** @description what the request must state: `restock`, `shipped` or `amount` */
+            /** @description what the request must state: `restock`, `shipped`, `amount` or `reason` */
             field?: string;
             /**
              * Format: int64

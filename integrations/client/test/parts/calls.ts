@@ -98,7 +98,6 @@ export function calls(cluster: Cluster): void {
 
     test("an ambiguous refund names its missing field, and can be repeated with its key", async () => {
         const { admin } = cluster
-        await cluster.ctl("cluster", "format", "raise", "--to", "10", "--yes")
         const wish = await cluster.sale("ambiguous", 2)
         const { order_id, amount } = await admin.placeOrder(wish("ann", 2))
         const path = { order: order_id }, body = { lines: wish("").lines, restock: true }, idempotencyKey = "return-1"

@@ -40,7 +40,7 @@ async function paidOrders(cluster: Cluster): Promise<void> {
     const payment = { payment_id: "paid-1", order_id, amount }
     await report(cluster, "pending", payment)
     await report(cluster, "succeeded", { ...payment, paid_at: inMinutes(0) })
-    await admin.call("refundOrder", { path: { order: order_id }, body: { lines: wish("").lines, reason: "broken" } })
+    await admin.call("refundOrder", { path: { order: order_id }, body: { lines: wish("").lines, restock: false, reason: "broken" } })
     await admin.call("exchangeOrder", { path: { order: order_id }, body: { user_id: "bob" } })
 
     const second = await admin.placeOrder(wish("cat"))
