@@ -270,7 +270,8 @@ static bool is_toothless(const struct sim_campaign *c, const struct sim_stats *t
     }
     if (c->options->catalogue) {
         return t->seeds >= CATALOGUE_SEEDS_MIN &&
-               misses_situation(t, SIM_REACHED_CARTS, SIM_REACHED_WAREHOUSE);
+               (misses_situation(t, SIM_REACHED_CARTS, SIM_REACHED_WAREHOUSE) ||
+                says_never(t->fairness_decisions[ORDER_CART] == 0, fairness_rule_name(ORDER_CART)));
     }
     if (t->seeds < SIM_FIRED_SEEDS) {
         return false;
@@ -306,7 +307,8 @@ static void print_fairness(const struct sim_stats *t)
     printf("\n");
 }
 
-/* A rule that has nothing to decide cannot fail. The rules after FAIRNESS_FORMAT are those that hold over time. */
+/* A rule that has nothing to decide cannot fail. The rules after FAIRNESS_FORMAT are those that hold over time.
+ * Drops have no carts, so the runs with a catalogue must reach ORDER_CART. */
 static bool misses_fairness_rule(const struct sim_stats *t)
 {
     bool never = false;
@@ -314,7 +316,7 @@ static bool misses_fairness_rule(const struct sim_stats *t)
         return false;
     }
     for (enum fairness_rule rule = 0; rule < FAIRNESS_RULES; rule++) {
-        if (fairness_rule_format(rule) > FAIRNESS_FORMAT) {
+        if (fairness_rule_format(rule) > FAIRNESS_FORMAT && rule != ORDER_CART) {
             never |= says_never(t->fairness_decisions[rule] == 0, fairness_rule_name(rule));
         }
     }
