@@ -5,9 +5,10 @@ engine_test_dep = declare_dependency(link_with: engine_test_lib, dependencies: [
 
 # Also what the simulator compares replies with.
 engine_model_lib = static_library('engine_model', 'model.c', 'model_commands.c', 'model_stock.c', 'model_sales.c',
-  'model_orders.c', 'model_payments.c', 'model_payment_refund.c', 'model_refunds.c', 'model_retire.c',
-  'model_order_changes.c', 'model_exchange.c', 'model_extras.c', 'model_kits.c', 'model_progress.c',
+  'model_orders.c', 'model_payment_refund.c', 'model_refunds.c', 'model_retire.c',
+  'model_order_changes.c', 'model_exchange.c', 'model_extras.c', 'model_kits.c',
   'model_leftover.c', 'model_catalogue.c', 'model_shelf.c',
+  'payments/model_payments.c', 'payments/model_progress.c', 'payments/model_returns.c', 'payments/model_strikes.c',
   'model_archive.c', 'model_locks.c', 'model_condition.c', 'model_line.c', 'model_turns.c', 'model_audit.c',
   include_directories: root_inc, dependencies: [engine_dep])
 engine_model_dep = declare_dependency(link_with: engine_model_lib, dependencies: [engine_dep])

@@ -1,6 +1,6 @@
 /* Applies one command to the model: checks its idempotency key, runs the function of its kind, and
  * remembers the answer. What a kind does stands in the file of its subject: model_stock.c,
- * model_sales.c, model_orders.c, model_payments.c, model_archive.c, model_locks.c. */
+ * model_sales.c, model_orders.c, payments/, model_archive.c, model_locks.c. */
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"

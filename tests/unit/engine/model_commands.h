@@ -91,7 +91,7 @@ enum result model_check_kind_of_sale(struct model *m, const struct command *c, s
 enum result model_price_cart(struct model *m, const struct command *c,
                              const struct model_order *old, struct model_order *o,
                              const uint32_t *mention, struct reply *r);
-/* model_progress.c */
+/* payments/model_progress.c */
 bool model_end_hold(struct model *m, uint64_t order, struct str payment);
 enum result model_payment_progress(struct model *m, const struct command *c, struct reply *r);
 /* Refuses to change an order for which a payment is under way. */
@@ -112,16 +112,22 @@ enum result model_draw_stored(struct model *m, const struct command *c, struct r
 enum result model_page_set(struct model *m, const struct command *c, struct reply *r);
 /* Another definition would take the draw away from those who take part. */
 bool model_spoils_draw(const struct model *m, int sale, const struct command_sale *next);
-/* model_payments.c */
+/* payments/model_payments.c */
 enum result model_payment_apply(struct model *m, const struct command *c, struct reply *r);
-/* Money of a payment that had gone back is here again. */
+bool model_payment_is_corrected(const struct model *m, const struct command *c);
+/* The report of a charge of which no money was taken, or of a basket that costs nothing. */
+bool model_is_no_money(const struct model *m, const struct command *c);
+/* payments/model_returns.c */
 bool model_returns_full(const struct model *m);
 enum result model_payment_returned(struct model *m, const struct command *c, struct reply *r);
 int model_find_payment(const struct model *m, struct str id); /* to return, or returned; -1: none */
-bool model_payment_is_corrected(const struct model *m, const struct command *c);
+int model_find_return(const struct model *m, struct str id);  /* still to return; -1: none */
 uint8_t model_payment_flags(const struct model *m, const struct command *c);
-/* The report of a charge of which no money was taken, or of a basket that costs nothing. */
-bool model_is_no_money(const struct model *m, const struct command *c);
+void model_describe_payment(struct model_event *v, const struct command *c, const char *reason);
+/* The newest event tells of money that must go back. */
+void model_return_add(struct model *m, const struct command *c, enum result why, int64_t refunded);
+/* The payment was listed by mistake. paid: the order that it pays; 0: none. */
+void model_return_correct(struct model *m, int payment, uint64_t paid);
 /* A recalled order had this payment; empty: none. */
 /* Whether the order's row names a payment that is to be returned although it paid that order. */
 bool model_is_listed_by_mistake(const struct model *m, int order, struct str id);

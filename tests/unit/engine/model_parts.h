@@ -205,7 +205,7 @@ int64_t model_paused_total(const struct model *m, int sale);
 bool model_sells(const struct model *m, int sale);
 bool model_allows_quantity(const struct model *m, int sale, int sku, uint32_t quantity);
 
-/* ---- model_payments.c ---- */
+/* ---- payments/model_strikes.c ---- */
 
 /* An order was not paid: perhaps a denial. */
 void model_strike(struct model *m, int order);

@@ -1,296 +1,10 @@
-/* Payments: what becomes of money, which of it must go back, and the strikes of those who did not pay. */
-#include "engine/views.h"
+/* Reports of payments: whether an order takes the money, or why it must go back. */
 #include "tests/unit/engine/model_commands.h"
 
 #include "base/check.h"
-#include "proto/format_rules.h"
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 #include "proto/record/shard.h"
-
-/* ---- strikes ---- */
-
-static uint32_t strikes_that(const struct model *m, int user, enum strike_state state)
-{
-    uint32_t count = 0;
-    for (int i = 0; i < m->strikes_count; i++) {
-        count += m->strikes[i].user == user && m->strikes[i].state == state ? 1 : 0;
-    }
-    return count;
-}
-
-static void strikes_become(struct model *m, int user, enum strike_state from, enum strike_state to)
-{
-    for (int i = 0; i < m->strikes_count; i++) {
-        struct model_strike *s = &m->strikes[i];
-        if (s->user == user && s->state == from) {
-            s->state = to;
-        }
-    }
-}
-
-void model_strikes_forget(struct model *m, int user, bool all)
-{
-    strikes_become(m, user, STRIKE_BEHIND_DENIAL, STRIKE_GONE);
-    if (all) {
-        strikes_become(m, user, STRIKE_COUNTS, STRIKE_GONE);
-    }
-}
-
-void model_strike(struct model *m, int order)
-{
-    int user = m->orders[order].user;
-    const struct command_sale *d = &m->sales[m->orders[order].sale].now;
-    struct model_user *u = &m->users[user];
-    CHECK(m->strikes_count < MODEL_ORDERS_MAX);
-    m->strikes[m->strikes_count++] =
-        (struct model_strike){m->format >= 2 ? order : -1, user, STRIKE_COUNTS};
-    u->last_strike += m->format >= 2;
-    if (format_has_rule(m->format, RULE_STRIKES_OUTLAST_RETENTION)) {
-        u->last_strike =
-            u->last_strike > m->last_strike_id ? u->last_strike : m->last_strike_id + 1;
-        m->orders[order].strike_id = m->last_strike_id = u->last_strike;
-    }
-    if (++u->strikes < d->strikes_max) {
-        return;
-    }
-    u->strikes = 0;
-    int64_t until = d->denial_ms == 0 ? 0 : m->time + (int64_t)d->denial_ms;
-    bool lasts_longer = u->denied && (u->until == 0 || (until != 0 && until <= u->until));
-    bool by_strikes = !lasts_longer || strikes_that(m, user, STRIKE_BEHIND_DENIAL) > 0;
-    if (!lasts_longer) {
-        u->denied = true;
-        u->until = until;
-        strcpy(u->reason, "unpaid");
-    }
-    strikes_become(m, user, STRIKE_COUNTS,
-                   by_strikes && m->format >= 2 ? STRIKE_BEHIND_DENIAL : STRIKE_GONE);
-    u->strikes_needed = d->strikes_max;
-}
-
-void model_strike_stays(struct model *m, int order)
-{
-    for (int i = 0; i < m->strikes_count; i++) {
-        m->strikes[i].order = m->strikes[i].order == order ? -1 : m->strikes[i].order;
-    }
-}
-
-/* The order was paid after all, or had been in time. */
-void model_forgive(struct model *m, int order)
-{
-    int user = m->orders[order].user;
-    struct model_user *u = &m->users[user];
-    for (int i = 0; i < m->strikes_count; i++) {
-        struct model_strike *s = &m->strikes[i];
-        if (s->order != order || s->state == STRIKE_GONE) {
-            continue;
-        }
-        bool counted = s->state == STRIKE_COUNTS;
-        s->state = STRIKE_GONE;
-        uint32_t behind = strikes_that(m, user, STRIKE_BEHIND_DENIAL);
-        if (counted) {
-            u->strikes--;
-        } else if (behind < u->strikes_needed) {
-            u->denied = false;
-            u->until = 0;
-            u->strikes += behind;
-            strikes_become(m, user, STRIKE_BEHIND_DENIAL, STRIKE_COUNTS);
-        }
-    }
-}
-
-/* ---- money to return ---- */
-
-/* Also one that was returned. */
-int model_find_payment(const struct model *m, struct str id)
-{
-    for (int i = 0; i < m->returns_count; i++) {
-        const struct model_return *p = &m->returns[i];
-        if ((!p->gone || p->returned != 0) && str_equal(p->id, id)) {
-            return i;
-        }
-    }
-    return -1;
-}
-
-static int find_return(const struct model *m, struct str id)
-{
-    for (int i = 0; i < m->returns_count; i++) {
-        if (!m->returns[i].gone && str_equal(m->returns[i].id, id)) {
-            return i;
-        }
-    }
-    return -1;
-}
-
-int model_return_of(const struct model *m, int order)
-{
-    const struct model_order *o = &m->orders[order];
-    return o->status == ORDER_REFUND_DUE && o->payment.ptr != NULL ? find_return(m, o->payment)
-                                                                   : -1;
-}
-
-static const char *reason_of(enum result why)
-{
-    return why == RESULT_OK ? "LATE" : result_code(why);
-}
-
-static struct model_event *payment_event(struct model *m, enum event_kind kind,
-                                         const struct model_return *p)
-{
-    struct model_event *v = model_add_event(m, kind, -1, -1);
-    v->shard = p->shard;
-    v->amount = p->amount;
-    memcpy(v->currency, p->currency, 4);
-    str_copy(v->payment, sizeof v->payment, p->id);
-    strcpy(v->reason, p->is_debt ? "REFUND_FAILED" : reason_of(p->why));
-    v->paid = p->paid;
-    v->payment_order = p->order;
-    v->reported = p->reported;
-    v->review = p->review;
-    return v;
-}
-
-void model_return_settle(struct model *m, int payment, const char *by, int64_t total)
-{
-    struct model_return *p = &m->returns[payment];
-    struct model_event *v = payment_event(m, EVENT_PAYMENT_RETURNED, p);
-    if (p->refunded > 0 && m->format >= 3) {
-        v->refund = (struct refund_view){.amount = total - p->refunded, .total_amount = total};
-    }
-    strcpy(v->note, by);
-    v->unreadable = p->unreadable;
-    p->unreadable = (struct str){"", 0}; /* only the event has it from here on */
-    p->gone = true;
-    p->returned = m->events_next - 1;
-}
-
-static void return_forget(struct model *m, struct model_return *p)
-{
-    p->returned = 0;
-    m->free_places[m->free_places_count++] = p->place;
-}
-
-static void return_correct(struct model *m, int payment, uint64_t paid)
-{
-    struct model_return *p = &m->returns[payment];
-    model_return_settle(m, payment, "corrected", 0);
-    p->spent = paid != 0;
-    p->order = paid;
-    if (paid == 0) {
-        return_forget(m, p);
-    }
-}
-
-bool model_is_listed_by_mistake(const struct model *m, int order, struct str id)
-{
-    const struct model_order *o = &m->orders[order];
-    int listed = m->format >= 6 && id.len > 0 ? find_return(m, id) : -1;
-    return listed >= 0 && m->returns[listed].order == o->id &&
-           m->returns[listed].why != RESULT_OK &&
-           (o->status == ORDER_PAID || o->status == ORDER_REFUNDED);
-}
-
-void model_payment_recalled(struct model *m, int order, struct str id)
-{
-    struct model_order *o = &m->orders[order];
-    o->payment = id.len > 0 ? id : (struct str){NULL, 0};
-    if (!model_is_listed_by_mistake(m, order, id)) {
-        return;
-    }
-    int listed = find_return(m, id);
-    if (m->returns[listed].refunded > 0) {
-        o->payment = (struct str){NULL, 0};
-    } else {
-        return_correct(m, listed, o->id);
-    }
-}
-
-static void part_tell(struct model *m, const struct model_return *p, int64_t before)
-{
-    payment_event(m, EVENT_PAYMENT_PARTIALLY_RETURNED, p)->refund =
-        (struct refund_view){.amount = p->refunded - before, .total_amount = p->refunded};
-}
-
-void model_part_returned(struct model *m, int payment, int64_t total)
-{
-    struct model_return *p = &m->returns[payment];
-    int64_t before = p->gone ? p->amount : p->refunded;
-    p->refunded = total;
-    p->gone = false;
-    p->returned = 0;
-    if (m->format >= 3) {
-        part_tell(m, p, before);
-    }
-}
-
-uint32_t model_parts(const struct model *m)
-{
-    uint32_t count = 0;
-    for (int i = 0; i < m->returns_count; i++) {
-        count += !m->returns[i].gone && m->returns[i].refunded > 0 ? 1 : 0;
-    }
-    return count;
-}
-
-void model_parts_tell(struct model *m)
-{
-    for (int place = 0; place < m->places_count; place++) {
-        for (int i = 0; i < m->returns_count; i++) {
-            const struct model_return *p = &m->returns[i];
-            if (p->place == place && !p->gone && p->refunded > 0) {
-                part_tell(m, p, 0);
-            }
-        }
-    }
-}
-
-enum result model_payment_returned(struct model *m, const struct command *c, struct reply *r)
-{
-    int payment = model_find_payment(m, c->payment_returned.payment);
-    if (payment < 0 || m->returns[payment].spent) {
-        return model_not_found(r, SUBJECT_PAYMENT);
-    }
-    struct model_return *p = &m->returns[payment];
-    if (p->gone) {
-        r->order = p->order;
-        r->amount = p->amount;
-        memcpy(r->currency, p->currency, 4);
-        r->flags |= REPLY_EXISTED;
-        return RESULT_OK;
-    }
-    int order = p->why == RESULT_OK ? model_settle(m, p->order) : -1;
-    if (p->why == RESULT_OK && order < 0 &&
-        model_unknown_late_order(m, p->order, r) == RESULT_ARCHIVED) {
-        return RESULT_ARCHIVED;
-    }
-    if (!model_room_beside_margin(m, order >= 0 ? 2 : 1)) {
-        return RESULT_BACKLOG_FULL;
-    }
-    r->order = p->order;
-    r->amount = p->amount;
-    memcpy(r->currency, p->currency, 4);
-    if (order >= 0) {
-        struct model_order *o = &m->orders[order];
-        model_set_status(m, order, ORDER_REFUNDED);
-        struct model_event *v = model_add_order_event(m, EVENT_ORDER_REFUNDED, order);
-        v->by_key = model_by_key(m, c);
-        v->refund.amount = o->amount - o->refunded;
-        v->refund.total_amount = o->refunded = o->amount;
-        for (uint32_t i = 0; i < o->lines_count; i++) {
-            o->lines[i].refunded = o->lines[i].quantity;
-            v->refund.total_quantity[i] = o->lines[i].quantity; /* none goes back now */
-        }
-        r->order_status = ORDER_REFUNDED;
-    }
-    char by[KEY_SIZE_MAX + 1];
-    str_copy(by, sizeof by, c->payment_returned.by);
-    model_return_settle(m, payment, by, p->amount);
-    model_end_hold(m, p->order, p->id);
-    return RESULT_OK;
-}
-
-/* ---- reports ---- */
 
 uint64_t model_follow_hand_over(const struct model *m, uint64_t id, uint64_t *unknown)
 {
@@ -320,7 +34,7 @@ static bool same_report(const struct model *m, const struct model_return *p,
 bool model_payment_is_corrected(const struct model *m, const struct command *c)
 {
     bool pays = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
-    int known = pays ? find_return(m, c->key) : -1;
+    int known = pays ? model_find_return(m, c->key) : -1;
     const struct model_return *p = &m->returns[known >= 0 ? known : 0];
     bool late = p->why == RESULT_OK,
          timed_anew = c->payment.paid_ms != 0 && c->payment.paid_ms != p->paid;
@@ -336,125 +50,11 @@ bool model_payment_is_corrected(const struct model *m, const struct command *c)
                                  : !late);
 }
 
-static void describe(struct model_event *v, const struct command *c, const char *reason)
-{
-    v->amount = c->payment.amount;
-    memcpy(v->currency, c->payment.currency, 4);
-    str_copy(v->payment, sizeof v->payment, c->key);
-    strcpy(v->reason, reason);
-    v->paid = c->payment.paid_ms;
-    str_copy(v->note, sizeof v->note, c->payment.event);
-    v->unreadable = c->payment.unreadable;
-}
-
-/* Of those that were returned, the earliest makes room for another. */
-static void make_room(struct model *m)
-{
-    uint32_t known = 0;
-    struct model_return *first = NULL;
-    for (int i = 0; i < m->returns_count; i++) {
-        struct model_return *p = &m->returns[i];
-        known += !p->gone || p->returned != 0 ? 1 : 0;
-        if (p->returned != 0 && (first == NULL || p->returned < first->returned)) {
-            first = p;
-        }
-    }
-    if (known == 2 * m->limits.orders_max) {
-        return_forget(m, first);
-    }
-}
-
-/* The newest event tells of money that must go back. */
-static void to_return(struct model *m, const struct command *c, enum result why, int64_t refunded)
-{
-    if (m->format < 2) {
-        return;
-    }
-    make_room(m);
-    CHECK(m->returns_count < MODEL_RETURNS_MAX);
-    struct model_return *p = &m->returns[m->returns_count++];
-    *p = (struct model_return){.id = c->key, .order = c->payment.order, .why = why};
-    p->reported = m->events_next - 1;
-    p->shard = m->events[p->reported - 1].shard;
-    p->review = m->events[p->reported - 1].review;
-    p->amount = c->payment.amount;
-    p->received = m->time;
-    p->paid = c->payment.paid_ms;
-    p->unreadable = c->payment.unreadable;
-    memcpy(p->currency, c->payment.currency, 4);
-    p->place =
-        m->free_places_count > 0 ? m->free_places[--m->free_places_count] : m->places_count++;
-    if (refunded > 0 && refunded == p->amount) {
-        model_return_settle(m, m->returns_count - 1, "platform", refunded);
-        p->refunded = refunded;
-    } else if (refunded > 0) {
-        model_part_returned(m, m->returns_count - 1, refunded);
-    }
-}
-
-static struct str debt_id(struct str payment, char id[static KEY_SIZE_MAX])
-{
-    uint32_t kept = payment.len + 7 > KEY_SIZE_MAX ? KEY_SIZE_MAX - 7 : payment.len;
-    memcpy(id, payment.ptr, kept);
-    memcpy(id + kept, "-failed", 7);
-    return (struct str){id, kept + 7};
-}
-
-int model_find_debt(const struct model *m, struct str payment)
-{
-    char id[KEY_SIZE_MAX];
-    int listed = find_return(m, debt_id(payment, id));
-    return listed >= 0 && m->returns[listed].is_debt ? listed : -1;
-}
-
-void model_list_debt(struct model *m, struct str payment, int order, int64_t amount)
-{
-    char id[KEY_SIZE_MAX];
-    struct command c = {.key = debt_id(payment, id), .payment.order = m->orders[order].id};
-    int known = model_find_payment(m, c.key);
-    if (known >= 0 && !m->returns[known].is_debt) {
-        return;
-    }
-    if (known >= 0 && m->returns[known].gone) {
-        return_forget(m, &m->returns[known]);
-    } else if (known >= 0) {
-        amount += m->returns[known].amount - m->returns[known].refunded;
-        return_correct(m, known, 0);
-    }
-    c.payment.amount = amount;
-    memcpy(c.payment.currency, m->orders[order].currency, 4);
-    struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
-    v->shard = order_id_shard(c.payment.order);
-    v->payment_order = c.payment.order;
-    describe(v, &c, "REFUND_FAILED");
-    to_return(m, &c, RESULT_ORDER_NOT_PAYABLE, 0);
-    struct model_return *p = &m->returns[m->returns_count - 1];
-    p->is_debt = true;
-    p->id = debt_id(payment, p->debt_id);
-    m->reached[PATH_REFUND_FAILED]++;
-}
-
-uint8_t model_payment_flags(const struct model *m, const struct command *c)
-{
-    bool pays = c->kind == COMMAND_PAYMENT_APPLY || c->kind == COMMAND_PAYMENT_REPORT;
-    int known = pays ? model_find_payment(m, c->key) : -1;
-    return known >= 0 && m->returns[known].gone && !m->returns[known].spent ? REPLY_RETURNED : 0;
-}
-
 /* Nothing was to be paid, and nothing was. */
 bool model_is_no_money(const struct model *m, const struct command *c)
 {
     return m->format >= 2 && c->payment.amount == 0 &&
            strcmp(c->payment.currency, CURRENCY_UNREADABLE) != 0;
-}
-
-bool model_returns_full(const struct model *m)
-{
-    uint32_t live = 0;
-    for (int i = 0; i < m->returns_count; i++) {
-        live += m->returns[i].gone ? 0 : 1;
-    }
-    return m->format >= 2 && live == m->limits.orders_max;
 }
 
 static bool still_free(const struct model *m, const struct model_order *o)
@@ -524,10 +124,10 @@ static void list_unmatched(struct model *m, const struct command *c, int64_t ref
 {
     struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
     v->shard = shard_of_user(c->key, m->shards);
-    describe(v, c, "NOT_FOUND");
+    model_describe_payment(v, c, "NOT_FOUND");
     v->payment_order = c->payment.order;
     v->review = model_review_of_unknown(m, c->payment.order);
-    to_return(m, c, RESULT_NOT_FOUND, refunded);
+    model_return_add(m, c, RESULT_NOT_FOUND, refunded);
 }
 
 static enum result pay_no_order(struct model *m, const struct command *c, int known,
@@ -545,7 +145,7 @@ static enum result pay_no_order(struct model *m, const struct command *c, int kn
         return model_full(r, LIMIT_RETURNS);
     }
     if (known >= 0) {
-        return_correct(m, known, 0);
+        model_return_correct(m, known, 0);
     }
     if (nothing) {
         return model_absent_order(m, c->payment.order, r);
@@ -644,7 +244,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
             return told;
         }
         if (listed_again) {
-            return_correct(m, known, o->id);
+            model_return_correct(m, known, o->id);
         }
         model_order_reply(o, r);
         return RESULT_OK;
@@ -721,7 +321,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     }
     if (known >= 0) {
         m->reached[PATH_EXTRAS_FIT_NOW] += !timed_anew && same_report(m, &m->returns[known], c);
-        return_correct(m, known, accepted ? o->id : 0);
+        model_return_correct(m, known, accepted ? o->id : 0);
     }
     m->reached[PATH_LATE_ACCEPTED] += only_overrules;
     if (m->format >= 8 && (refusal == RESULT_OK || stays_expired) && !accepted) {
@@ -759,7 +359,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
                            : accepted           ? EVENT_ORDER_PAID
                                                 : EVENT_ORDER_REFUND_DUE;
     struct model_event *v = model_add_order_event(m, kind, order);
-    describe(v, c, refusal != RESULT_OK ? result_code(refusal) : "");
+    model_describe_payment(v, c, refusal != RESULT_OK ? result_code(refusal) : "");
     if (m->format >= 6 && refusal == RESULT_ORDER_NOT_PAYABLE && matches &&
         lacks_payment_id(m, o, c)) {
         m->reached[PATH_REVIEW_UNKNOWN]++;
@@ -772,7 +372,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         model_forgive(m, order);
     }
     if (!accepted) {
-        to_return(m, c, refusal, refunded);
+        model_return_add(m, c, refusal, refunded);
         r->flags |= model_payment_flags(m, c);
     }
     if (refunded > 0 && refusal == RESULT_OK) {
@@ -790,7 +390,7 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
     if (result_is_try_again(result) || result == RESULT_IDEMPOTENCY_KEY_REUSED) {
         return result;
     }
-    int listed = find_return(m, c->key);
+    int listed = model_find_return(m, c->key);
     if (listed >= 0) {
         r->flags |= (uint8_t)(m->returns[listed].review << REPLY_REVIEW_SHIFT);
     }
