@@ -71,7 +71,9 @@ static void prepare_cb(uv_prepare_t *handle)
 
 void http_server_start(struct http_server *s)
 {
-    s->sockets = socket_batch_create();
+    if (s->sockets == nullptr) { /* A worker creates it before it enters its sandbox. */
+        s->sockets = socket_batch_create();
+    }
     s->peers = peers_create(s->limits.connections_max + HTTP_RESERVE_MAX + 1);
     s->tick_due_ns = uv_hrtime() + HTTP_TICK_MS * 1000000ull;
     renew_date(s);
@@ -119,4 +121,5 @@ void http_server_free(struct http_server *s)
     out_close(&s->encrypted);
     peers_destroy(s->peers);
     socket_batch_destroy(s->sockets);
+    s->sockets = nullptr;
 }

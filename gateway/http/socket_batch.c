@@ -17,12 +17,35 @@ struct socket_batch {
     struct io_uring ring;
 };
 
+/* A ring bypasses seccomp, so this one can only receive and send. liburing 2.3 does not export its helpers for that. */
+static int open_ring(struct io_uring *ring)
+{
+    const struct io_uring_restriction allowed[] = {
+        {.opcode = IORING_RESTRICTION_SQE_OP, .sqe_op = IORING_OP_RECV},
+        {.opcode = IORING_RESTRICTION_SQE_OP, .sqe_op = IORING_OP_SEND},
+    };
+    /* One thread uses it and is never to be interrupted for it. Linux 6.0 knows both. */
+    int result = io_uring_queue_init(SOCKET_BATCH_MAX, ring,
+                                     IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_COOP_TASKRUN |
+                                         IORING_SETUP_R_DISABLED);
+    if (result != 0) {
+        return result;
+    }
+    unsigned fd = (unsigned)ring->ring_fd;
+    result = io_uring_register(fd, IORING_REGISTER_RESTRICTIONS, allowed, ARRAY_COUNT(allowed));
+    if (result == 0) {
+        result = io_uring_register(fd, IORING_REGISTER_ENABLE_RINGS, nullptr, 0);
+    }
+    if (result != 0) {
+        io_uring_queue_exit(ring);
+    }
+    return result;
+}
+
 struct socket_batch *socket_batch_create(void)
 {
     struct socket_batch *b = check_calloc(1, sizeof *b);
-    /* One thread uses it and is never to be interrupted for it. Linux 6.0 knows both. */
-    int result = io_uring_queue_init(SOCKET_BATCH_MAX, &b->ring,
-                                     IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_COOP_TASKRUN);
+    int result = open_ring(&b->ring);
     b->has_ring = result == 0;
     if (!b->has_ring) {
         log_info("io_uring is not available: using one system call per response reason=%s",

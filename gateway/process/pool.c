@@ -19,6 +19,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "gateway/api/shared_state.h"
+#include "gateway/http/socket_batch.h"
 #include "gateway/process/sandbox.h"
 
 #define STALLED_TICKS (1000 / POOL_TICK_MS)
@@ -62,6 +63,7 @@ static _Noreturn void become_worker(struct pool *p, unsigned number, bool replac
     g->worker = number;
     g->workers = p->count;
     p->forked(g);
+    g->http.sockets = socket_batch_create(); /* The sandbox allows no new io_uring. */
     if (!sandbox_enter()) {
         log_exit(1);
     }

@@ -5,12 +5,17 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <linux/audit.h>
 #include <linux/capability.h>
+#include <linux/filter.h>
 #include <linux/landlock.h>
+#include <linux/seccomp.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -24,6 +29,16 @@ constexpr uint64_t READ_TREE = READ | LANDLOCK_ACCESS_FS_READ_DIR;
 constexpr uint64_t WRITE = LANDLOCK_ACCESS_FS_WRITE_FILE;
 constexpr uint64_t ALL_OF_VERSION_1 = (LANDLOCK_ACCESS_FS_MAKE_SYM << 1) - 1;
 constexpr uint64_t TRUNCATE_OF_VERSION_3 = 1U << 14; /* Debian 12's header lacks it */
+/* x86-64 has a second set of system calls from this number on. */
+constexpr uint32_t X32_CALLS = 1U << 30;
+
+#if defined(__x86_64__)
+constexpr uint32_t ARCHITECTURE = AUDIT_ARCH_X86_64;
+#elif defined(__aarch64__)
+constexpr uint32_t ARCHITECTURE = AUDIT_ARCH_AARCH64;
+#else
+constexpr uint32_t ARCHITECTURE = 0; /* There is no sandbox. */
+#endif
 
 struct rules {
     int fd;
@@ -37,6 +52,11 @@ static long landlock_version(void)
 
 bool sandbox_check(void)
 {
+    if (given.sandbox != nullptr && ARCHITECTURE == 0) {
+        log_error("the gateway's sandbox needs x86-64 or arm64. Give each service its own user, or "
+                  "accept the risk with 'holdfastctl serve --no-sandbox'");
+        return false;
+    }
     if (given.sandbox != nullptr && landlock_version() < 1) {
         log_error("the gateway cannot be kept from reading the keys in %s, because Landlock is not "
                   "available (%s). "
@@ -121,6 +141,33 @@ static long drop_capabilities(void)
     return syscall(SYS_capset, &header, none);
 }
 
+/* PostgreSQL admits whoever reaches its Unix socket, or has the right user ID, and Landlock does not cover such sockets on
+ * most kernels. A new io_uring could create one without the system call. A jump skips the given number of instructions. */
+static int deny_unix_sockets(void)
+{
+    constexpr uint32_t DENY = SECCOMP_RET_ERRNO | EACCES;
+    struct sock_filter instructions[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, DENY),
+
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, X32_CALLS, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, DENY),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_io_uring_setup, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, DENY),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 1, 0),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_UNIX, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, DENY),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog filter = {.len = ARRAY_COUNT(instructions), .filter = instructions};
+    return prctl(PR_SET_SECCOMP, (long)SECCOMP_MODE_FILTER, &filter);
+}
+
 static bool restrict_self(struct rules *r)
 {
     struct landlock_ruleset_attr handled = {
@@ -137,7 +184,7 @@ static bool restrict_self(struct rules *r)
         (void)allow_tree(r, given.acme_dir, READ);
     }
     bool is_restricted = prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) == 0 &&
-                         drop_capabilities() == 0 &&
+                         drop_capabilities() == 0 && deny_unix_sockets() == 0 &&
                          syscall(SYS_landlock_restrict_self, r->fd, 0) == 0;
     close(r->fd);
     return is_restricted;

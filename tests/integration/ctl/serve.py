@@ -129,6 +129,10 @@ def test_reload_restart_and_json():
             assert any(r["service"] == ADMIN and "GET /v1/sales/" in r["message"] for r in records), "text is wrapped"
 
 
+def seccomp_filters(pid):
+    return int(pathlib.Path(f"/proc/{pid}/status").read_text().partition("Seccomp_filters:")[2].split()[0])
+
+
 def test_the_public_gateway_cannot_read_the_root_key():
     """The gateway is told to serve the key as a challenge of certbot, by a symbolic link to its directory."""
     with new_host([NODE, GATEWAY]) as host, tempfile.TemporaryDirectory() as public:
@@ -152,6 +156,9 @@ def test_the_public_gateway_cannot_read_the_root_key():
         with host.serve() as serve:
             serve.wait_for(listening)
             assert challenge("token") == "proof"
+            supervisor = serve.pid(GATEWAY)
+            assert {seccomp_filters(worker) for worker in children(supervisor)} == {seccomp_filters(supervisor) + 1}
+            assert not serve.find("io_uring is not available.*Permission denied")
             shutil.rmtree(challenges)
             challenges.symlink_to(host.folder)
             assert "no such challenge" in challenge("key")

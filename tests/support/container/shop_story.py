@@ -41,6 +41,13 @@ class ShopStory(Story):
         with opener.open(urllib.request.Request("http://127.0.0.1:8081/v1/cluster", headers={"Authorization": f"Bearer {key}"})):
             pass
         self.shop.ctl("check")
+        # Only the public gateway's workers have a seccomp filter of their own, which keeps them from the databases.
+        found = self.holdfast().run("sh", "-c", "grep ^Seccomp_filters: /proc/[0-9]*/status").stdout
+        filters = {int(pid): int(count) for pid, count in re.findall(r"/proc/(\d+)/status:\S+\s+(\d+)", found)}
+        confined = [pid for pid, count in filters.items() if count > filters[1]]
+        assert confined, filters
+        for pid in confined:
+            assert "gateway.ini" in self.holdfast().output("cat", f"/proc/{pid}/cmdline")
 
     def check_copy(self) -> None:
         self.shop.wait_for_backup()

@@ -8,6 +8,9 @@ foreach name : ['admission', 'auth', 'buyer', 'jwks', 'forwarded', 'json', 'json
     dependencies: [gateway_dep, cmocka]), suite: 'unit', timeout: 120)
 endforeach
 
+test('gateway-sandbox', executable('test_gateway_sandbox', 'test_sandbox.c', '../../../gateway/process/sandbox.c',
+  dependencies: [gateway_dep, cmocka]), suite: 'unit')
+
 # With an OpenSSL client in memory.
 foreach name : ['tickets', 'tls_session']
   test('gateway-' + name, executable('test_gateway_' + name, 'test_' + name + '.c', 'tls_client.c',
