@@ -4,6 +4,11 @@
 
 name: holdfast
 
+# By default, Docker keeps a container's log until the disk is full.
+x-logging: &logging
+  driver: json-file
+  options: {max-size: 20m, max-file: "5"}
+
 x-holdfast: &holdfast
   image: localhost/holdfast
   pull_policy: never
@@ -14,6 +19,7 @@ x-holdfast: &holdfast
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  logging: *logging
   tmpfs: [/tmp]
   volumes:
     - config:/etc/holdfast
@@ -24,12 +30,14 @@ x-holdfast: &holdfast
     - checkout-socket:/var/run/checkout-postgresql
 
 services:
-  # It has no network, and therefore no password. Only containers with the volume `socket` can connect.
+  # It has no network, and therefore no password. Only containers with the volume `socket` can connect,
+  # and a sandbox keeps the public gateway from doing so.
   postgres: &postgres
     # The tag names the Debian release, because another glibc can sort text differently, which invalidates indexes.
     image: docker.io/library/postgres:17-trixie
     network_mode: none
     shm_size: 256m
+    logging: *logging
     environment:
       POSTGRES_USER: holdfast
       POSTGRES_HOST_AUTH_METHOD: trust
@@ -110,6 +118,7 @@ services:
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
+    logging: *logging
     volumes:
       # With SELinux, z lets containers read the folder.
       - ./secrets/checkout:/etc/holdfast-checkout:ro,z

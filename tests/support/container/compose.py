@@ -17,7 +17,7 @@ from container.runtime import Container, Machine, Sandbox, Spec, wait_for
 KEYS = {"image", "hostname", "mem_limit", "read_only", "tmpfs", "volumes", "network_mode", "environment", "healthcheck",
         "stop_grace_period", "command", "depends_on", "ports", "ulimits", "profiles",
         "cap_drop", "security_opt",  # always in force for a user other than root
-        "build", "pull_policy", "restart", "shm_size", "init"}  # left to the stage `docker`
+        "build", "pull_policy", "restart", "shm_size", "init", "logging"}  # left to the stage `docker`
 
 
 def pipe(source: socket.socket, target: socket.socket) -> None:
@@ -35,6 +35,7 @@ class Compose:
         self.before_start: dict[str, Callable[[Sandbox], None]] = {}  # by service; gets the network of each new container
         for name, service in self.services.items():
             assert service.keys() <= KEYS, service.keys() - KEYS
+            assert "max-size" in service["logging"]["options"], f"the log of {name} has no limit"
             for port in service.get("ports", []):
                 *address, published, target = port.split(":")
                 listener = socket.create_server(("".join(address), int(published)))

@@ -54,6 +54,9 @@ class Shop(ShopStory):
                      r"docker-default \(enforce\)$", f"{2 << 30}$"):
             assert re.search(f"^{line}", seen, re.MULTILINE), (line, seen)
         assert self.compose.containers["postgres"].output("ls", "/sys/class/net") == "lo\n"
+        for name in ("postgres", "holdfast"):
+            logging = docker("container", "inspect", "--format", "{{json .HostConfig.LogConfig}}", f"holdfast-{name}-1")
+            assert json.loads(logging) == {"Type": "json-file", "Config": {"max-size": "20m", "max-file": "5"}}, logging
 
     def check_upgrade(self) -> None:
         use_prebuilt_images(2)
