@@ -18,7 +18,7 @@
 #define QUEUE_SIZE  (1u << 20)
 #define FLUSH_MS    200
 #define CLOSE_MS    3000 /* for the last lines */
-#define FILE_MODE   0640 /* collectors of logs and traces read as members of the group */
+#define FILE_MODE   0640 /* The group bits are also the mask of the ACL by which a collector reads. */
 
 struct log_file {
     const char *what;

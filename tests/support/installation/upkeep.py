@@ -129,6 +129,23 @@ def check_reload(reader):
         expect("log-level = " not in reader.output(f"journalctl -u {unit}"), f"{unit} logs its settings")
 
 
+def check_collector(reader, access_log):
+    """With the lines of monitoring.md, a collector reads the old and the new files of the gateway, and no secret."""
+    if not shutil.which("setfacl"):
+        skip_part("the permissions of a trace collector", "acl is not installed")
+        return
+    line = quote("monitoring.md", r"trace-file = \S+")
+    grant = quote("monitoring.md", r"setfacl -R .*").replace("otelcol-contrib", "nobody")
+    reader.output(f"{grant}; echo '{line}' >> /etc/holdfast/gateway.ini; systemctl restart holdfast-gateway")
+    reader.wait_for(f"runuser -u nobody -- cat {access_log} {line.split()[-1]}")
+    reader.output("""
+        sed -i '$d' /etc/holdfast/gateway.ini
+        for file in user.secret api-keys gateway.credential; do
+            test -s /etc/holdfast/$file
+            runuser -u nobody -- test ! -r /etc/holdfast/$file
+        done""")
+
+
 def check_access_logs(reader):
     """With the lines of monitoring.md. The rotation works even while the configuration has a mistake."""
     for unit, file, folder, port in (("holdfast-gateway", "gateway.ini", "holdfast", 8082),
@@ -137,6 +154,8 @@ def check_access_logs(reader):
         is_logged = f"curl -s http://127.0.0.1:{port}/v1/sales/logged && grep /v1/sales/logged {line.split()[-1]}"
         reader.output(f"echo '{line}' >> /etc/holdfast/{file}; systemctl restart {unit}")
         reader.wait_for(is_logged)
+        if unit == "holdfast-gateway":
+            check_collector(reader, line.split()[-1])
         if not shutil.which("logrotate"):
             skip_part(f"the rotation of {unit}'s access log", "logrotate is not installed")
             continue
