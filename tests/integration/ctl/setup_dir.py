@@ -697,6 +697,14 @@ class SeveralHosts(Case):
         self.assertIn("remove node 1", self.setup("--dir", "h2", "--replace", "10.0.0.1=10.0.0.4", "--dry-run").stdout)
         self.assertEqual(list(self.members()), [1, 2, 3])
 
+        # An operator may change the members, but cannot revoke a credential.
+        admin = (self.dir / "admin.credential").read_text()
+        (self.dir / "admin.credential").write_text((self.folder / "h1/backup.credential").read_text())
+        stopped = self.setup("--dir", "h2", "--replace", "10.0.0.1=10.0.0.4", "--yes")
+        (self.dir / "admin.credential").write_text(admin)
+        self.assertEqual((stopped.returncode, list(self.members())), (1, [1, 2, 3]), stopped.stderr)
+        self.assertIn("its credentials are still valid", stopped.stderr)
+
         # An earlier run has ended after the removal, and the next one after the addition.
         self.ctl("member", "remove", "1", "--yes")
         self.assertIn("--replace 10.0.0.1=NEW", self.findings("setup")[0]["cure"])

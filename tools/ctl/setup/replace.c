@@ -199,7 +199,6 @@ static void describe_revocation(struct setup *s, struct text *t)
     }
 }
 
-/* If a revocation fails, the cluster must get its host back nevertheless. */
 static bool revoke_credentials(struct setup *s)
 {
     const struct replacement *r = replacement_of(s);
@@ -209,18 +208,13 @@ static bool revoke_credentials(struct setup *s)
     for (size_t i = 0; good && i < names.count; i++) {
         good = host_must_ctl(s, HOST_WORDS("credential", "revoke", names.items[i], "--yes"));
     }
-    if (!good) {
-        ctl_say("warning: the credentials of %s are still valid", r->old.host);
-        struct text list = TEXT_INIT;
-        for (size_t i = 0; i < names.count; i++) {
-            text_appendf(&list, " %s", names.items[i]);
-        }
-        ctl_hint("for name in%s; do holdfastctl credential revoke $name --yes; done",
-                 text_cstring(&list));
-        text_close(&list);
-    }
     words_close(&names);
-    return true;
+    if (!good) {
+        ctl_say("%s was not replaced, because its credentials are still valid", r->old.host);
+        ctl_hint("correct the cause, and run this command again. To replace only the node, see "
+                 "docs/operations/cluster.md, Replace a dead node");
+    }
+    return good;
 }
 
 static void describe_addition(struct setup *s, struct text *t)
