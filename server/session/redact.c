@@ -1,7 +1,10 @@
 /* See redact.h. */
 #include "server/session/redact.h"
 
+#include <string.h>
+
 #include "proto/node/hide_buyers.h"
+#include "proto/record/audit.h"
 #include "server/session/rights.h"
 
 /* A list that ignored such a filter would look like the answer to it. */
@@ -37,6 +40,14 @@ bool redact_request(uint32_t rights, Holdfast__Request *request)
     return true;
 }
 
+void redact_audit_request(uint32_t rights, Holdfast__Request *request)
+{
+    if (request->body_case == HOLDFAST__REQUEST__BODY_LIST_AUDIT_LOG &&
+        !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_GET_ORDER)) {
+        request->redacted = true;
+    }
+}
+
 bool redact_is_needed(uint32_t rights, const Holdfast__Response *response)
 {
     switch ((int)response->body_case) {
@@ -48,8 +59,7 @@ bool redact_is_needed(uint32_t rights, const Holdfast__Response *response)
         return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_GET_ORDER_MONEY);
     case HOLDFAST__RESPONSE__BODY__NOT_SET:
     case HOLDFAST__RESPONSE__BODY_ENTRIES:
-    case HOLDFAST__RESPONSE__BODY_AUDIT_LOG:
-        return false; /* Whoever may request these two lists may see their users. */
+        return false; /* Whoever may list a waiting line may see its users. */
     default:
         return !rights_allow_request(rights, HOLDFAST__REQUEST__BODY_GET_ORDER);
     }
@@ -126,6 +136,49 @@ static Holdfast__OrderMoney *redact_money(const Holdfast__OrderMoney *from, stru
     return to;
 }
 
+/* Whether the action is one of proto/record/audit.h, and thus no command about the shop's data. */
+static bool is_about_cluster(const char *action)
+{
+    for (unsigned note = AUDIT_NOTES; note <= UINT8_MAX; note++) {
+        if (strcmp(action, audit_action_name((uint8_t)note)) == 0) {
+            return strcmp(action, AUDIT_UNKNOWN) != 0;
+        }
+    }
+    return false;
+}
+
+static Holdfast__AuditEntry *redact_audit_entry(const Holdfast__AuditEntry *from,
+                                                struct arena *arena)
+{
+    Holdfast__AuditEntry *to = new_message(arena, &holdfast__audit_entry__descriptor);
+    to->id = from->id;
+    to->number = from->number;
+    to->time_ms = from->time_ms;
+    to->action = from->action;
+    to->outcome = from->outcome;
+    to->credential = from->credential;
+    to->person = from->person;
+    to->address = from->address;
+    to->about = from->about;
+    to->order = from->order;
+    if (is_about_cluster(from->action)) {
+        to->amount = from->amount;
+        to->reason = from->reason;
+    }
+    return to;
+}
+
+static Holdfast__AuditLog *redact_audit_log(const Holdfast__AuditLog *from, struct arena *arena)
+{
+    Holdfast__AuditLog *to = new_message(arena, &holdfast__audit_log__descriptor);
+    to->n_items = from->n_items;
+    to->items = arena_alloc(arena, from->n_items * sizeof(void *));
+    for (size_t i = 0; i < from->n_items; i++) {
+        to->items[i] = redact_audit_entry(from->items[i], arena);
+    }
+    return to;
+}
+
 void redact_response(Holdfast__Response *response, struct arena *arena)
 {
     if (response->body_case == HOLDFAST__RESPONSE__BODY_ORDERS) {
@@ -134,6 +187,8 @@ void redact_response(Holdfast__Response *response, struct arena *arena)
         response->sales = redact_sales(response->sales, arena);
     } else if (response->body_case == HOLDFAST__RESPONSE__BODY_ORDER_MONEY) {
         response->order_money = redact_money(response->order_money, arena);
+    } else if (response->body_case == HOLDFAST__RESPONSE__BODY_AUDIT_LOG) {
+        response->audit_log = redact_audit_log(response->audit_log, arena);
     } else {
         *response = *hide_buyers(response, arena);
     }

@@ -1,4 +1,4 @@
-/* redact: orders and sales without buyers, prices or texts, for credentials that may not read them in full.
+/* redact: orders, sales and audit entries without buyers, prices or texts, for credentials that may not read them in full.
  *
  * `sku import --shipped-until` needs to know which units were paid when, a warehouse what it must ship, and `order prune` which
  * orders are in memory. They set Request.redacted. Both the request and the response are rebuilt from a list of allowed fields, so a field that
@@ -15,6 +15,10 @@
 /* Whether these permissions allow the request in its redacted form. If so, removes the filters that could reveal a hidden
  * field. Together with List.sku or List.unshipped, those are not allowed. */
 bool redact_request(uint32_t rights, Holdfast__Request *request);
+
+/* Sets Request.redacted in a request for the audit log if these permissions do not allow to see buyers. The node that serves
+ * it, which may be another one, then matches no user. */
+void redact_audit_request(uint32_t rights, Holdfast__Request *request);
 
 /* Whether these permissions do not allow to read such a response in full. */
 bool redact_is_needed(uint32_t rights, const Holdfast__Response *response);

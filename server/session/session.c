@@ -377,6 +377,9 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
     if (asks_status && s->format_newest == 0) {
         identify_program(s, request->node_status);
     }
+    if (request != NULL) {
+        redact_audit_request(s->rights, request);
+    }
     if (request == NULL) {
         link_close(l);
     } else if (s->is_outdated && !asks_status) {

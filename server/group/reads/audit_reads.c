@@ -38,7 +38,8 @@ static bool matches(const struct audit_filter *f, const struct audit_view *v)
     return (by.len == 0 || str_equal(t->person, by) || str_equal(t->credential, by) ||
             str_equal(behind(t->credential, '/'), by)) &&
            (action.len == 0 || str_equal(done, action) || str_equal(before(done, '.'), action)) &&
-           (about.len == 0 || str_equal(t->about, about) || str_equal(t->user, about) ||
+           (about.len == 0 || str_equal(t->about, about) ||
+            (!f->hides_users && str_equal(t->user, about)) ||
             (f->order != 0 && v->order == f->order)) &&
            v->time_ms >= f->from_ms && (f->to_ms == 0 || v->time_ms < f->to_ms) &&
            (!f->refused || v->outcome != RESULT_OK);
@@ -152,6 +153,7 @@ void audit_reads_take(struct order_reads *reads, struct requester *from,
     struct order_read *r = order_read_create(reads, from, request);
     struct archive_history *q = r->audit = check_malloc(sizeof *q);
     const char *wrong = read_question(q, request->list_audit_log);
+    q->audit.hides_users = request->redacted;
     if (wrong != NULL) {
         order_read_refuse(r, HOLDFAST__STATUS__STATUS_MALFORMED, wrong);
     } else if (!engine_has_database(g->engine)) {

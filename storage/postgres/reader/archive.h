@@ -73,6 +73,7 @@ struct audit_filter {
     uint64_t order;                /* then its id; else 0 */
     int64_t from_ms, to_ms;        /* at or after from, before to */
     bool refused;                  /* only what was refused */
+    bool hides_users;              /* `about` matches no user */
 };
 
 struct archive_history {

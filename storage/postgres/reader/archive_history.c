@@ -105,7 +105,8 @@ static const struct list {
          " AND ($by = '' OR $by IN (person, credential,"
          " split_part(credential, '/', 2)))"
          " AND ($action = '' OR $action IN (action, split_part(action, '.', 1)))"
-         " AND ($about = '' OR $about IN (about, user_id) OR order_id = $order)"
+         " AND ($about = '' OR $about = about OR order_id = $order"
+         " OR ($about = user_id AND $hidden = 0))"
          " AND ($from = 0 OR happened_at >= to_timestamp($from / 1000.0))"
          " AND ($to = 0 OR happened_at < to_timestamp($to / 1000.0))"
          " AND ($refused = 0 OR outcome <> 'OK') ORDER BY id DESC LIMIT $limit",
@@ -150,6 +151,7 @@ void archive_write_history_sql(const struct archive_history *h, struct text *sql
         {"from", (uint64_t)h->audit.from_ms},
         {"to", (uint64_t)h->audit.to_ms},
         {"refused", h->audit.refused},
+        {"hidden", h->audit.hides_users},
         {NULL},
     };
     const struct list *l = &lists[h->kind];

@@ -40,6 +40,25 @@ class AuditLog(unittest.TestCase):
         self.cluster.wait("PostgreSQL has all entries", lambda: self.stored()[-1:] == [last], PATIENCE_S)
         self.assertEqual(self.stored(), list(range(1, last + 1)))
 
+    def ctl_of(self, name, *words, **how):
+        """holdfastctl, as the owner of a credential runs it."""
+        root = pathlib.Path(self.cluster.link_keys.node_file)
+        file = root.with_name(name.replace("/", "-"))
+        if not file.exists():
+            self.cluster.ctl("credential", "create", name, file, "--root-key-file", root)
+        return self.cluster.ctl(*words, "--cluster-key-file", file, **how)
+
+    def check_view_of_operator(self):
+        """The log has a denial of bob, and an adjustment of the SKU A."""
+        def seen(name, *options):
+            entries = json.loads(self.ctl_of(name, "audit-log", *options, "-o", "json").stdout)
+            return [(e["subject"], e["amount"], e["reason"]) for e in entries]
+
+        self.assertEqual(seen("viewer/val", "--about", "bob"), [("bob", None, "resale")])
+        self.assertEqual(seen("operator/otto", "--about", "bob"), [])
+        self.assertEqual(seen("operator/otto", "--action", "denylist"), [(None, None, None)])
+        self.assertEqual(set(seen("operator/otto", "--about", "A", "--action", "stock")), {("A", None, None)})
+
     def test_everything(self):
         self.start_with_database(3)
         ctl = self.cluster.ctl
@@ -72,6 +91,7 @@ class AuditLog(unittest.TestCase):
                          ["TIME", "WHO", "FROM", "ACTION", "ABOUT", "AMOUNT", "CURRENCY", "OUTCOME", "REASON"])
         self.assertEqual(len(table.stdout.splitlines()), 5, table.stdout)
         self.assertNotIn("\x1b", table.stdout)
+        self.check_view_of_operator()
 
         # PostgreSQL is away, and then the leader.
         self.server.run("crash")
@@ -151,15 +171,8 @@ class AuditLog(unittest.TestCase):
     def start_with_credentials(self):
         """Three nodes without a database. Returns holdfastctl as the owner of a credential runs it."""
         self.start(3)
-        root = pathlib.Path(self.cluster.link_keys.node_file)
         self.cluster.ctl("cluster", "database", "none", "--yes")
-
-        def ctl_of(name, *words, **how):
-            file = root.with_name(name.replace("/", "-"))
-            if not file.exists():
-                self.cluster.ctl("credential", "create", name, file, "--root-key-file", root)
-            return self.cluster.ctl(*words, "--cluster-key-file", file, **how)
-        return ctl_of
+        return self.ctl_of
 
     def noted(self, count, *options):
         """Entries about the cluster and about refusals follow their request; the oldest first."""
@@ -181,6 +194,7 @@ class AuditLog(unittest.TestCase):
                          [("order.refund", order, 100, "FORBIDDEN", reason),
                           ("denylist.put", "bob", None, "FORBIDDEN", "resale"),
                           ("stock.adjust", "A", -3, "FORBIDDEN", "broken")])
+        self.check_view_of_operator()
 
         # Without the other follower, too few voters would be left. The node's reason is longer than an entry's can be.
         dead, alive = (node for node in self.cluster.nodes if node is not self.cluster.leader())
@@ -191,6 +205,8 @@ class AuditLog(unittest.TestCase):
         self.assertEqual((entry["action"], entry["subject"], entry["outcome"]), ("member.remove", f"node {alive.id}", "REFUSED"))
         self.assertEqual(len(entry["reason"]), 120)
         self.assertIn(entry["reason"], refused.stderr)
+        own = ctl_of("operator/ole", "audit-log", "--about", f"node {alive.id}", "--by", "ole", "-o", "json")
+        self.assertEqual(json.loads(own.stdout), [entry])
 
     def test_changes_of_the_cluster(self):
         ctl_of = self.start_with_credentials()
