@@ -24,13 +24,13 @@ const secure = await Postgres.start({
     tls: true,
     access: ["hostssl all postgres 127.0.0.0/8 trust", "host all either 127.0.0.0/8 trust",
         "hostnossl all unencrypted 127.0.0.0/8 trust", "hostssl all certified 127.0.0.0/8 cert",
-        "hostssl all secretive 127.0.0.0/8 scram-sha-256"],
+        "hostssl all secretive 127.0.0.0/8 scram-sha-256", "host all careless 127.0.0.0/8 password"],
 })
 const plain = await Postgres.start({ access: ["host all all 127.0.0.0/8 trust"] })
 after(() => Promise.all([secure.stop(), plain.stop()]))
 await secure.query(`DO $$ BEGIN CREATE USER either; CREATE USER unencrypted; CREATE USER certified;
                     SET password_encryption = 'scram-sha-256'; CREATE USER secretive PASSWORD ${pg.escapeLiteral(PASSWORD)};
-                    END $$`)
+                    CREATE USER careless PASSWORD ${pg.escapeLiteral(PASSWORD)}; END $$`)
 
 const { dir } = secure, CA = `${dir}/ca.crt`, OTHER_CA = `${dir}/other.crt`
 makeCertificate(`${dir}/other`, "Other authority")
@@ -224,11 +224,63 @@ test("a password comes from the URL, a variable or a password file", async () =>
     assert.equal(await transportOf(await connector.open()), "tls")
 })
 
+test("channel_binding=require accepts only a login that is bound to the TLS connection", () => {
+    const unbound = /^wrong: channel_binding=require needs TLS/, variables = { PGPASSWORD: PASSWORD }
+    return assertOutcomes([
+        [at("channel_binding=require", "secretive"), /^tls ok/, variables],
+        [at("channel_binding=prefer", "careless"), /^tls ok/, variables],
+        // A wrong password would cause another error if it were sent.
+        [at("channel_binding=require", "careless"), unbound, { PGPASSWORD: "wrong" }],
+        [at("channel_binding=require", "either"), unbound, variables],
+        [withoutTls("sslmode=disable"), unbound, { PGCHANNELBINDING: "require" }],
+    ])
+})
+
+test("a revoked certificate is refused", () => {
+    writeFileSync(`${dir}/ca.conf`, `[ca]\ndefault_ca = own\n[own]\ndatabase = ${dir}/revoked\ndefault_md = sha256\n`)
+    writeFileSync(`${dir}/revoked`, "")
+    const authority = (name: string, ...words: string[]) => execFileSync("openssl",
+        ["ca", "-config", `${dir}/ca.conf`, "-cert", `${dir}/${name}.crt`, "-keyfile", `${dir}/${name}.key`, ...words], { stdio: "pipe" })
+    const listOf = (name: string) => authority(name, "-gencrl", "-crldays", "1").toString()
+    const current = `${dir}/current.crl`, foreign = `${dir}/foreign.crl`, revoking = `${dir}/revoking.crl`
+    writeFileSync(foreign, listOf("other"))
+    writeFileSync(current, listOf("other") + listOf("ca"))
+    authority("ca", "-revoke", `${dir}/data/server.crt`)
+    writeFileSync(revoking, listOf("ca"))
+    const revoked = /^wrong: certificate revoked\. Give the server/, trusting = `sslrootcert=${CA}`
+    return assertOutcomes([
+        [at(`${trusting}&sslcrl=${current}`), VERIFIED],
+        [at(`${trusting}&sslcrl=${revoking}`), revoked],
+        [at(`sslcrl=${revoking}`, "either"), revoked, TRUSTING],
+        [at(trusting), revoked, { ...CERTIFIED, PGSSLCRL: revoking }],
+        [at(trusting), revoked, home("revoking", { "root.crl": revoking })],
+        [at(`${trusting}&sslcrl=${foreign}`), /^wrong: .*Put a current revocation list/],
+        [at(`${trusting}&sslcrl=${CA}`), /^wrong: sslcrl: .* contains no revocation list/],
+        [at(`sslmode=require&uselibpqcompat=true&sslcrl=${current}`), /^wrong: sslcrl needs sslrootcert/],
+    ])
+})
+
+test("each other security parameter of libpq is applied or refused", async () => {
+    for (const parameter of ["require_auth=scram-sha-256", "requirepeer=postgres", "requiressl=1", "sslcrldir=/crl", "sslsni=0",
+        "sslcertmode=require", "gssencmode=require", "channel_binding=yes", "ssl_max_protocol_version=TLSv1"]) {
+        const [name = "", value] = parameter.split("="), variable = `PG${name.replaceAll("_", "").toUpperCase()}`
+        const refusal = new RegExp(`must .* ${name} or ${variable}`)
+        assert.throws(() => parsePostgresUrl(at(parameter), {}), refusal)
+        assert.throws(() => parsePostgresUrl(at(""), { [variable]: value }), refusal)
+    }
+    const trusting = `sslrootcert=${CA}&gssencmode=disable&sslsni=1`
+    await assertOutcomes([
+        [at(`${trusting}&ssl_min_protocol_version=TLSv1.3`), VERIFIED],
+        [at(`${trusting}&ssl_max_protocol_version=TLSv1.2`), VERIFIED],
+        [at(`${trusting}&ssl_min_protocol_version=TLSv1.3&ssl_max_protocol_version=TLSv1.2`), /no protocols available/],
+    ])
+})
+
 test("parameters without effect are named, and the others reach the server", async () => {
     await assertOutcomes([
-        [at("channel_binding=require&dbname=other&target_session_attrs=standby"),
-            /^tls warning: .*ignores dbname, channel_binding, PGSSLCRL, this value of target_session_attrs\.$/,
-            { PGSSLCRL: "crl" }],
+        [at("keepalives_idle=5&dbname=other&target_session_attrs=standby"),
+            /^tls warning: .*ignores dbname, keepalives_idle, PGSERVICE, this value of target_session_attrs\.$/,
+            { PGSERVICE: "shop" }],
         [`${withoutTls("sslmode=disable")}\n`, /^plain ok/],
         [`postgresql://nobody@/postgres?port=${plain.port}`, /^wrong: .*connects to localhost if the URL has no host/],
     ])

@@ -3,6 +3,7 @@ import { isIPv6 } from "node:net"
 import pg from "pg"
 import type { Logger } from "pino"
 import { messageOf } from "../errors.js"
+import { connectWithBinding } from "./channel-binding.js"
 import { passwordFor } from "./password.js"
 import { SHARED_SESSIONS, sharesSessions } from "./pooler.js"
 import { FinalRefusal, isFinalRefusal, isRefusedByPostgres, PostgresRefusal } from "./refusal.js"
@@ -94,11 +95,13 @@ export class Connector {
         const client = new pg.Client({
             application_name: "holdfast-checkout", query_timeout: QUERY_MS, keepAlive: true, ...Object.fromEntries(passedOn),
             ...server, user: all.user, database: all.dbname, password: () => passwordFor(server, this.url, this.environment),
+            enableChannelBinding: Boolean(ssl) && (all.channel_binding ?? "disable") !== "disable",
             ssl, sslnegotiation: ssl && all.sslnegotiation === "direct" ? "direct" : "postgres",
         })
         // Without a listener, a broken connection ends the process. Its user gets the error from the next query.
         client.on("error", () => undefined)
-        await within(timeoutMs, client, () => client.connect())
+        await within<unknown>(timeoutMs, client,
+            () => all.channel_binding === "require" ? connectWithBinding(client) : client.connect())
         return client
     }
 

@@ -7,7 +7,7 @@
 import { existsSync, readFileSync } from "node:fs"
 import { isIPv4 } from "node:net"
 import path from "node:path"
-import { getCACertificates, type ConnectionOptions } from "node:tls"
+import { getCACertificates, type ConnectionOptions, type SecureVersion } from "node:tls"
 import { messageOf } from "../errors.js"
 import { PostgresRefusal } from "./refusal.js"
 import type { Parameters, PostgresUrl, Server } from "./url.js"
@@ -50,7 +50,8 @@ function requestedMode({ given, all }: PostgresUrl): Mode | undefined {
     if (sslmode === "disable") return sslmode
     if (given.sslrootcert === "system") return "verify-full"
     if (given.uselibpqcompat === "true" && (sslmode === "require" || sslmode === "verify-ca")) return sslmode
-    if (sslmode || given.ssl || given.sslnegotiation === "direct" || FILE_PARAMETERS.some(name => given[name])) return "verify-full"
+    const namesFile = [...FILE_PARAMETERS, "sslcrl"].some(name => given[name])
+    if (sslmode || given.ssl || given.sslnegotiation === "direct" || namesFile) return "verify-full"
     if (all.sslmode === "disable" || all.sslmode === "allow") return all.sslmode
     return all.sslmode ? "verify-full" : undefined
 }
@@ -79,12 +80,34 @@ function readAuthorities(sslrootcert: string, { SSL_CERT_FILE }: Parameters): Bu
     return [...new Set(getCACertificates("system"))]
 }
 
-function encrypted(mode: Mode, parameters: Parameters, environment: Parameters): Transport {
+/** Node.js reads only the first list of a file, but a chain needs one for each authority. */
+function readRevocationLists(file: string): string[] {
+    const lists = readFile("sslcrl", file).toString().match(/-----BEGIN X509 CRL-----.+?-----END X509 CRL-----/gs)
+    if (!lists) throw new PostgresRefusal(`sslcrl: ${file} contains no revocation list in PEM format`)
+    return lists
+}
+
+/** As in libpq, root.crl applies only together with a file of authorities. */
+function revocationFile({ all }: PostgresUrl, { sslrootcert }: Parameters, { HOME }: Parameters): string | undefined {
+    if (all.sslcrl || !HOME || !sslrootcert || sslrootcert === "system") return all.sslcrl
+    const file = path.join(HOME, ".postgresql", "root.crl")
+    return existsSync(file) ? file : undefined
+}
+
+/** `parameters` decides about the certificates and the key, and `url` about the rest. */
+function encrypted(mode: Mode, parameters: Parameters, url: PostgresUrl, environment: Parameters): Transport {
     const { sslrootcert, sslcert, sslkey, sslpassword } = parameters
+    const { ssl_min_protocol_version: minVersion, ssl_max_protocol_version: maxVersion } = url.all
+    const sslcrl = revocationFile(url, parameters, environment)
     const verification = verificationOf(mode, parameters)
     const options = (): ConnectionOptions => {
         if (verification === "authority" && !sslrootcert) throw new PostgresRefusal("sslmode=verify-ca needs sslrootcert")
+        if (verification === "none" && url.given.sslcrl) throw new PostgresRefusal("sslcrl needs sslrootcert")
         return {
+            // Node.js allows no version below 1.2 by default.
+            ...minVersion === "TLSv1.3" && { minVersion },
+            ...maxVersion && { maxVersion: maxVersion as SecureVersion },
+            ...verification !== "none" && sslcrl && { crl: readRevocationLists(sslcrl) },
             ...verification === "none" && { rejectUnauthorized: false },
             ...verification === "authority" && { checkServerIdentity: () => undefined },
             ...verification !== "none" && sslrootcert && { ca: readAuthorities(sslrootcert, environment) },
@@ -106,7 +129,7 @@ export function transportsTo(server: Server, url: PostgresUrl, environment: Para
     if (server.host.startsWith("/")) return [{ ...PLAIN, description: "" }]
     const mode = requestedMode(url) ?? (isLoopback(server) ? "prefer" : "verify-full")
     const parameters = withDefaultFiles(url.all, environment)
-    const tls = encrypted(mode, parameters, environment), optionalTls = { ...tls, isExpected: isTlsUnsupported }
+    const tls = encrypted(mode, parameters, url, environment), optionalTls = { ...tls, isExpected: isTlsUnsupported }
     if (mode === "disable") return [PLAIN]
     if (mode === "allow") return [OPTIONAL_PLAIN, optionalTls]
     if (mode === "prefer") return [optionalTls, OPTIONAL_PLAIN]
@@ -116,7 +139,7 @@ export function transportsTo(server: Server, url: PostgresUrl, environment: Para
     const warning = `The connection works only without ${implicit.join(" and ")}, which libpq would use. `
         + "To enforce a file, name it in the URL."
     const isExpected = (error: unknown) => tlsRemedy(error, server, url) !== undefined
-    return [tls, { ...encrypted(mode, url.given, environment), warning, isExpected }]
+    return [tls, { ...encrypted(mode, url.given, url, environment), warning, isExpected }]
 }
 
 function isTlsUnsupported(error: unknown): boolean {
@@ -126,6 +149,8 @@ function isTlsUnsupported(error: unknown): boolean {
 /** What to change if `error` means that the server does not satisfy the TLS settings. Otherwise it is undefined. */
 export function tlsRemedy(error: unknown, server: Server, url: PostgresUrl): string | undefined {
     const { code = "" } = error as { code?: string }
+    if (code === "CERT_REVOKED") return "Give the server a new certificate."
+    if (code.includes("CRL")) return "Put a current revocation list of each authority into sslcrl or ~/.postgresql/root.crl."
     const isCause = isTlsUnsupported(error) || code === "ERR_TLS_CERT_ALTNAME_INVALID" || UNTRUSTED.includes(code)
     if (!isCause) return undefined
     if (requestedMode(url) === undefined && !isLoopback(server)) {

@@ -29,6 +29,10 @@ const VARIABLES = {
     options: "PGOPTIONS", application_name: "PGAPPNAME", client_encoding: "PGCLIENTENCODING",
     connect_timeout: "PGCONNECT_TIMEOUT", target_session_attrs: "PGTARGETSESSIONATTRS", sslmode: "PGSSLMODE",
     sslrootcert: "PGSSLROOTCERT", sslcert: "PGSSLCERT", sslkey: "PGSSLKEY", sslnegotiation: "PGSSLNEGOTIATION",
+    sslcrl: "PGSSLCRL", channel_binding: "PGCHANNELBINDING", ssl_min_protocol_version: "PGSSLMINPROTOCOLVERSION",
+    ssl_max_protocol_version: "PGSSLMAXPROTOCOLVERSION", sslcertmode: "PGSSLCERTMODE", sslsni: "PGSSLSNI",
+    gssencmode: "PGGSSENCMODE", requiressl: "PGREQUIRESSL", sslcrldir: "PGSSLCRLDIR", require_auth: "PGREQUIREAUTH",
+    requirepeer: "PGREQUIREPEER",
 }
 
 /** The parameters that pg applies by itself. */
@@ -37,10 +41,22 @@ export const PASSED_ON = ["options", "application_name", "fallback_application_n
 
 const SUPPORTED = new Set([...Object.keys(VARIABLES), ...PASSED_ON, "sslpassword", "ssl", "uselibpqcompat"])
 
-/** With these variables, libpq would choose another server or protect the connection differently. */
-const IGNORED_VARIABLES = ["PGHOSTADDR", "PGSERVICE", "PGLOADBALANCEHOSTS", "PGREQUIREAUTH", "PGCHANNELBINDING", "PGREQUIRESSL",
-    "PGREQUIREPEER", "PGSSLCERTMODE", "PGSSLCRL", "PGSSLCRLDIR", "PGSSLSNI", "PGSSLMINPROTOCOLVERSION", "PGSSLMAXPROTOCOLVERSION",
-    "PGGSSENCMODE"]
+/** With these variables, libpq would choose another server. */
+const IGNORED_VARIABLES = ["PGHOSTADDR", "PGSERVICE", "PGLOADBALANCEHOSTS"]
+
+/** libpq's other security parameters, with the values that the service fulfils. Any other value is refused. */
+const SECURITY_PARAMETERS: Partial<Record<keyof typeof VARIABLES, { values?: string[], alternative?: string }>> = {
+    channel_binding: { values: ["disable", "prefer", "require"] },
+    ssl_min_protocol_version: { values: ["TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"] },
+    ssl_max_protocol_version: { values: ["TLSv1.2", "TLSv1.3"] },
+    sslcertmode: { values: ["allow"] },
+    sslsni: { values: ["1"] },
+    gssencmode: { values: ["disable", "prefer"] },
+    requiressl: { values: ["0"], alternative: "sslmode=verify-full" },
+    sslcrldir: { alternative: "sslcrl" },
+    require_auth: { alternative: "channel_binding=require" },
+    requirepeer: {},
+}
 
 /** The parameters of which only some values have an effect. The service cannot work with a read-only server. */
 const SUPPORTED_VALUES = {
@@ -106,12 +122,24 @@ function checkTlsRequest({ sslmode, ssl }: Parameters): void {
     if (ssl && ssl !== "true") throw new Error(`must have sslmode instead of ssl, with one of these values: ${modes}`)
 }
 
+function checkSecurityParameters(parameters: Parameters): void {
+    for (const [name, { values = [], alternative }] of Object.entries(SECURITY_PARAMETERS)) {
+        const value = parameters[name]
+        if (value === undefined || values.includes(value)) continue
+        const names = `${name} or ${VARIABLES[name as keyof typeof VARIABLES]}`
+        const rule = values.length > 0 ? `must have one of these values for ${names}: ${values.join(", ")}`
+            : `must not have ${names}, which the service cannot enforce`
+        throw new Error(alternative ? `${rule}. Use ${alternative} instead` : rule)
+    }
+}
+
 export function parsePostgresUrl(text: string, environment: Parameters): PostgresUrl {
     const parts = URL_PARTS.exec(text.replace(/[\t\r\n]/g, ""))?.groups
     const { given, ignored } = parts ? parseUrl(parts) : parseKeysAndValues(text)
     const inherited = Object.fromEntries(Object.entries(VARIABLES).map(([name, variable]) => [name, environment[variable]]))
     const all = { ...withoutEmpty(inherited), ...given }
     checkTlsRequest(all)
+    checkSecurityParameters(all)
     ignored.push(...Object.keys(given).filter(name => !SUPPORTED.has(name)), ...IGNORED_VARIABLES.filter(name => environment[name]))
     for (const [name, values] of Object.entries(SUPPORTED_VALUES)) {
         if (all[name] === undefined || values.test(all[name])) continue
