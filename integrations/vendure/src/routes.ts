@@ -31,6 +31,7 @@ export class HoldfastRoutes {
 
     @Get("token") @Header("Cache-Control", "no-store") @Header("Content-Type", "text/plain")
     async token(@Ctx() ctx: RequestContext, @Res() response: Response): Promise<void> {
+        this.checkOrigin(ctx)
         const token = await this.userToken(ctx)
         response.status(token ? 200 : 401).send(token)
     }
@@ -74,6 +75,16 @@ export class HoldfastRoutes {
             await this.sessions.setActiveOrder(ctx, ctx.session!, order)
             return { url: this.options.checkoutUrl }
         })
+    }
+
+    /** By default, Vendure lets every origin read a response to the customer's cookies. That is no choice of the shop. */
+    private checkOrigin({ req }: RequestContext): void {
+        const { origin, cookie } = req!.headers, { cors } = this.config.apiOptions
+        if (!origin || !cookie || typeof cors !== "object" || cors.origin !== true) return
+        const { url, signInUrl, checkoutUrl } = this.options
+        if (origin !== "null" && [url, signInUrl, checkoutUrl].some(own => URL.parse(own)?.origin === origin)) return
+        throw new HttpException("This origin cannot read a user token. Use the origin of signInUrl or checkoutUrl, "
+            + "or list the allowed origins in apiOptions.cors.origin.", 403)
     }
 
     private async fill(ctx: RequestContext, orderId: ID, reservation: Schemas["Order"]): Promise<void> {

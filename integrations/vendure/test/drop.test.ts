@@ -86,6 +86,11 @@ test("the routes serve only the signed-in customer who has the reservation", asy
     const token = await buyer.get("/holdfast/token")
     assert.equal(token.headers.get("cache-control"), "no-store")
     assert.equal(JSON.parse(atob((await token.text()).split(".")[1]!)).sub, (await buyer.inHoldfast()).user_id)
+    const salePage = new URL((await buyer.get("/holdfast/sign-in?sale=a")).headers.get("location")!)
+    for (const [origin, status] of [["https://blog.shop.example", 403], ["null", 403], [salePage.origin, 200]] as const) {
+        buyer.origin = origin
+        assert.equal((await buyer.get("/holdfast/token")).status, status, origin)
+    }
     assert.equal((await visitor.get("/holdfast/sign-in?sale=a")).headers.get("location"),
         "/storefront/sign-in?next=%2Fholdfast%2Fsign-in%3Fsale%3Da")
     assert.match((await visitor.get(buyer.checkoutUrl)).headers.get("location")!,

@@ -50,10 +50,15 @@ export class Browser {
     /** The Vendure process that it talks to, if not the first. */
     server: string | undefined
 
+    /** That of the page whose script sends the requests, if it is not Vendure's. */
+    origin: string | undefined
+
     constructor(private api: "shop-api" | "admin-api") {}
 
     async get(url: string, init: RequestInit = {}): Promise<Response> {
-        const headers = { "content-type": "application/json", cookie: [...this.cookies.values()].join("; ") }
+        const headers = {
+            "content-type": "application/json", cookie: [...this.cookies.values()].join("; "), ...this.origin && { origin: this.origin },
+        }
         const response = await fetch(new URL(url.replace(SHOP, ""), this.server ?? urls.vendure),
             { ...init, headers, redirect: "manual" })
         for (const cookie of response.headers.getSetCookie()) this.cookies.set(cookie.split("=")[0]!, cookie.split(";")[0]!)
