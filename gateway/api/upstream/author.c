@@ -26,11 +26,13 @@ const struct command_author *author_of(struct exchange *x)
         return NULL;
     }
     author_write(&x->author, x);
-    /* The leader does not know the role of an API key, and a hold refuses these counts (server/group/holds/hold.c). */
-    bool warehouse_counts =
+    /* The leader does not know the role of an API key, and a hold refuses these counts and shipments, even imported ones
+     * (server/group/holds/hold.c). */
+    bool warehouse_waits =
         x->caller.role == ROLE_WAREHOUSE &&
-        (x->route->handle == stock_count_post || x->route->handle == stock_counts_post);
-    if (shop_changes_order || warehouse_counts) {
+        (x->route->handle == stock_count_post || x->route->handle == stock_counts_post ||
+         x->route->handle == shipments_ship);
+    if (shop_changes_order || warehouse_waits) {
         x->author.names.credential = STR_LITERAL(AUTHOR_PROGRAM_MARK);
     }
     return &x->author.names;

@@ -104,10 +104,11 @@ struct upstream_refusal upstream_explain(const struct gateway *g, enum client_ou
     } else if (outcome == CLIENT_MALFORMED && needs_newer_format(command, command_size)) {
         r = refusals[CLIENT_UNSUPPORTED];
     } else if (outcome == CLIENT_ON_HOLD && is_shipment(command, command_size)) {
-        r.detail = "Nothing was shipped. The shop is recovering from an outage, and may have "
-                   "forgotten a shipment or refund of this order. Keep the parcel, and try again "
-                   "later with the same key. If it has already left, staff can record it with "
-                   "`imported`.";
+        r.detail =
+            "Nothing was shipped. The shop is recovering from an outage, and may have "
+            "forgotten a shipment or refund of this order. Keep the parcel, and try again "
+            "later with the same key, even if it has already left. Only after a restore or a "
+            "rollback can a support or admin key record such a parcel sooner, with `imported`.";
     } else if (retry_after_ms > 0 &&
                (outcome == CLIENT_QUEUE_FULL || outcome == CLIENT_LOW_SPACE)) {
         r.retry_after_ms = retry_after_ms;

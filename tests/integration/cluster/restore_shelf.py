@@ -59,12 +59,13 @@ def run_in_shell(shop: Shop, losses: Rows) -> None:
 
 def check_the_warehouse_waits(shop: Shop, unknown: str, repeated: str) -> None:
     """Both orders have shipped units. The cluster knows that only of the second."""
-    def post(path: str, **body: object) -> Any:
-        return shop.cluster.stage.call("POST", path, body, who="warehouse", listener="admin", key=str(uuid.uuid4())).json
+    def post(path: str, who: str = "warehouse", **body: object) -> Any:
+        return shop.cluster.stage.call("POST", path, body, who=who, listener="admin", key=str(uuid.uuid4())).json
 
     refusal = post(f"/v1/orders/{unknown}/ship")
     assert refusal["code"] == "ON_HOLD" and "Keep the parcel" in refusal["detail"], refusal
-    assert post(f"/v1/orders/{repeated}/ship", imported=True)["code"] == "SHIPMENT_TOO_LARGE"
+    assert post(f"/v1/orders/{unknown}/ship", imported=True)["code"] == "ON_HOLD"
+    assert post(f"/v1/orders/{repeated}/ship", who="support", imported=True)["code"] == "SHIPMENT_TOO_LARGE"
     count = {"on_hand": 11, "stock_version": shop.ctl("sku", "get", "mug")["stock_version"]}
     assert post("/v1/skus/mug/count", **count)["code"] == "ON_HOLD"
     batch = post("/v1/stock/counts", counts=[{"key": "nightly", "sku": "mug", **count}])

@@ -298,7 +298,8 @@ static enum ctl_exit refuse_shipment_on_hold(struct ctl *ctl, uint64_t order)
     ctl_say("the cluster is on hold, and may have forgotten a shipment or refund of this order: "
             "nothing was shipped");
     ctl_hint("if the parcel is still here, keep it until selling has resumed");
-    ctl_hint("if it has already left: this command again, with --idempotency-key restore-ship-%s",
+    ctl_hint("if it has already left, record it then; or now, after a restore or a rollback: this "
+             "command again, with --idempotency-key restore-ship-%s",
              id);
     return CTL_REFUSED;
 }
