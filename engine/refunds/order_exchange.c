@@ -38,6 +38,7 @@
 #include "engine/refunds/order_restock.h"
 #include "engine/refunds/refund_plan.h"
 #include "engine/sales/eligibility.h"
+#include "engine/sales/leftover.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/stock_change.h"
@@ -345,6 +346,10 @@ static void move_units(struct engine *e, const struct exchange *x)
                                 .order = order_at(e, x->old)->id};
     struct demand d;
     order_request_demand(e, &x->q, &d);
+    int64_t removable[ARRAY_COUNT(x->gone.item)];
+    for (uint32_t i = 0; i < x->gone.count; i++) {
+        removable[i] = shelf_count_removable(e, x->gone.item[i].sku, false);
+    }
     uint32_t shipped[ORDER_LINES_MAX];
     order_get_shipped(e, x->old, shipped);
     order_lower_shipped(e, x->old, shipped, SHIPMENT_EXCHANGE, c);
@@ -362,11 +367,12 @@ static void move_units(struct engine *e, const struct exchange *x)
             }
             stock_sell(e, x->q.sale, i->sku, i->wanted - i->held);
         } else if (i->wanted < i->held) {
+            leftover_note_restock(e, x->q.sale, i->sku);
             stock_restock(e, x->q.sale, i->sku, i->held - i->wanted);
         }
     }
     for (uint32_t i = 0; i < x->gone.count; i++) {
-        order_consume_units(e, &x->gone.item[i], entry, c);
+        order_consume_units(e, &x->gone.item[i], removable[i], entry, c);
     }
 }
 

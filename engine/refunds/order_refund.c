@@ -34,6 +34,7 @@
 #include "engine/refunds/goodwill.h"
 #include "engine/refunds/order_restock.h"
 #include "engine/sales/eligibility.h"
+#include "engine/sales/leftover.h"
 #include "engine/sales/stock.h"
 #include "engine/sales/user.h"
 #include "engine/shelf/order_shipped.h"
@@ -42,14 +43,14 @@
 #include "engine/shelf/to_restock.h"
 #include "engine/state/derived.h"
 
-void order_consume_units(struct engine *e, const struct demand_item *item, struct stock_entry entry,
-                         const struct command *c)
+void order_consume_units(struct engine *e, const struct demand_item *item, int64_t removable,
+                         struct stock_entry entry, const struct command *c)
 {
     int64_t present = c->is_booked ? item->held : item->shipped; /* These cancel no missing unit. */
     if (present > 0) {
         stock_restore(e, item->sku, -present);
     }
-    entry.change = -present - stock_consume(e, item->sku, item->held - present);
+    entry.change = -present - stock_consume(e, item->sku, item->held - present, removable);
     if (entry.change != 0 && rule_in_force(e, RULE_STOCK_HAS_LEDGER)) {
         stock_add_entry(e, item->sku, &entry);
     }
@@ -63,11 +64,11 @@ static uint32_t count_entries(const struct engine *e, const struct plan *p, bool
 }
 
 /* Call it before the units are consumed. */
-static void keep_unshipped(struct engine *e, const struct demand_item *item,
+static void keep_unshipped(struct engine *e, const struct demand_item *item, int64_t removable,
                            const struct command *c)
 {
     int64_t unshipped = item->held - item->shipped;
-    int64_t absent = c->is_booked ? 0 : stock_count_absent(e, item->sku, unshipped);
+    int64_t absent = c->is_booked ? 0 : stock_count_absent(e, item->sku, unshipped, removable);
     to_restock_add(e, item->sku, unshipped - absent);
 }
 
@@ -85,7 +86,7 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
     if (!c->order_refund.restock && d.count > 0) {
         order_date_write_off(e, slot, p->whole);
     }
-    if (!c->order_refund.restock && !p->were_gone && d.count > 0) {
+    if (!c->order_refund.restock && !p->were_gone && !p->are_absent && d.count > 0) {
         order_note_write_off(e, slot, p->units, p->whole);
     }
     for (uint32_t i = 0; i < d.count; i++) {
@@ -94,12 +95,16 @@ static void move_units(struct engine *e, uint32_t slot, const struct command *c,
             stock_restore(e, d.item[i].sku, entry.change);
             stock_add_entry(e, d.item[i].sku, &entry);
         } else if (c->order_refund.restock) {
+            leftover_note_restock(e, order_sale(e, slot), d.item[i].sku);
             stock_restock(e, order_sale(e, slot), d.item[i].sku, d.item[i].held);
         } else {
+            /* The shipped units of the plan look unshipped by now. */
+            int64_t removable =
+                shelf_count_removable(e, d.item[i].sku, p->stays_on_hand) - d.item[i].shipped;
             if (p->stays_on_hand) {
-                keep_unshipped(e, &d.item[i], c);
+                keep_unshipped(e, &d.item[i], removable, c);
             }
-            order_consume_units(e, &d.item[i], entry, c);
+            order_consume_units(e, &d.item[i], removable, entry, c);
         }
     }
     if (p->whole && d.count > 0 && !c->order_refund.restock &&
@@ -459,6 +464,7 @@ static void split_off_missing(const struct engine *e, uint32_t holder, struct pl
 {
     plan_nothing(e, holder, missing);
     missing->stays_on_hand = p->stays_on_hand; /* the other parts of their kits */
+    missing->are_absent = true;
     if (!p->whole || !rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK)) {
         return;
     }
@@ -466,7 +472,7 @@ static void split_off_missing(const struct engine *e, uint32_t holder, struct pl
     for (uint32_t i = 0; i < p->count; i++) {
         unshipped[i] = p->units[i] - p->shipped[i];
     }
-    order_units_missing(e, p->left, unshipped, p->count, missing->units);
+    order_units_missing(e, p->left, unshipped, p->count, p->stays_on_hand, missing->units);
     for (uint32_t i = 0; i < p->count; i++) {
         p->units[i] -= missing->units[i];
         p->left[i].quantity -= missing->units[i];

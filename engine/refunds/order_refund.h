@@ -33,9 +33,9 @@ enum result order_regain_events(const struct engine *e, uint32_t slot, int64_t *
 /* A paid order gives back so much money, or what it has left, and stays paid: at most one event. Returns the amount. */
 int64_t order_refund_money(struct engine *e, uint32_t slot, int64_t amount, struct str scope,
                            struct str reason);
-/* The held units of the item leave the stock with this entry in the ledger. */
-void order_consume_units(struct engine *e, const struct demand_item *item, struct stock_entry entry,
-                         const struct command *c);
+/* The held units of the item leave the stock with this entry in the ledger. removable: see stock_count_absent. */
+void order_consume_units(struct engine *e, const struct demand_item *item, int64_t removable,
+                         struct stock_entry entry, const struct command *c);
 /* What the event that was just added gives back. paid: the order was, and held its units. */
 void event_describe_refund(struct engine *e, uint32_t slot, const struct plan *p, bool paid);
 /* Since format 3: it cost nothing, so it was paid at once, and nothing has happened to it since.

@@ -175,7 +175,7 @@ void order_note_write_off(struct engine *e, uint32_t slot, const uint32_t *units
     struct order_line lines[ORDER_LINES_MAX];
     uint32_t missing[ORDER_LINES_MAX];
     uint32_t count = order_lines(e, o, lines);
-    order_units_missing(e, lines, units, count, missing);
+    order_units_missing(e, lines, units, count, false, missing);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t present = units[i] - missing[i];
         uint32_t record = present > 0 ? take_write_off(e, slot) : 0;

@@ -23,6 +23,8 @@ struct plan {
     bool first;         /* nothing went back before */
     bool whole;         /* nothing is left afterwards */
     bool stays_on_hand; /* nobody has said what becomes of the units: see shelf/to_restock.h */
+    bool
+        are_absent; /* the units are missing or have not arrived, and leave before the last refund */
     bool were_gone; /* the units have left the stock before, so they make up for no missing ones */
 };
 

@@ -155,6 +155,13 @@ void leftover_note_addition(struct engine *e, uint32_t part)
         (struct addition){command_place(e), e->root->time_ms, sku_at(e, part)->available};
 }
 
+void leftover_note_restock(struct engine *e, uint32_t sale, uint32_t part)
+{
+    if (rule_in_force(e, RULE_CLOSED_SALE_GETS_NO_STOCK) && sale_is_catalogue(e, sale)) {
+        leftover_note_addition(e, part);
+    }
+}
+
 /* How far the offers of a sale may oversell a part. */
 static int64_t allowance_of(const struct engine *e, uint32_t sale, uint32_t part)
 {

@@ -12,6 +12,8 @@ void leftover_note_offer(struct engine *e, uint32_t sku);
 void leftover_note_terms(struct engine *e, uint32_t sale, const struct sale *old);
 /* Units are about to be added to a part. */
 void leftover_note_addition(struct engine *e, uint32_t part);
+/* Call it before a refund or an exchange in this sale restocks the part. Since format 10, a catalogue's return is an addition. */
+void leftover_note_restock(struct engine *e, uint32_t sale, uint32_t part);
 /* An order of this sale has released so many units of a SKU; negative: it has taken them. */
 void leftover_change(struct engine *e, uint32_t sale, uint32_t sku, int64_t units);
 

@@ -150,22 +150,19 @@ void stock_restore(struct engine *e, uint32_t sku, int64_t units)
     shelf_note_move(e, sku);
 }
 
-/* Without shipments, a refunded unit may have left although the SKU has backorders. Only what exceeds all received units is then
- * known not to have arrived. */
-int64_t stock_count_absent(const struct engine *e, uint32_t sku, int64_t units)
+/* The backorders of other orders prove nothing about these units, so only those that exceed the shelf count as not arrived. */
+int64_t stock_count_absent(const struct engine *e, uint32_t sku, int64_t units, int64_t removable)
 {
     int64_t absent = sku_more_at(e, sku)->missing;
-    if (shipments_are_recorded(e)) {
-        absent = MAX(absent, -sku_at(e, sku)->available);
-    } else if (rule_in_force(e, RULE_UNRESTOCKED_UNITS_STAY)) {
-        absent = MAX(absent, units - sku_at(e, sku)->received);
+    if (rule_in_force(e, RULE_UNRESTOCKED_UNITS_STAY)) {
+        absent = MAX(absent, units - removable);
     }
     return MIN(units, absent);
 }
 
-int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units)
+int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units, int64_t removable)
 {
-    int64_t gone_before = stock_count_absent(e, sku, units);
+    int64_t gone_before = stock_count_absent(e, sku, units, removable);
     move(e, sku, gone_before, 0, -units);
     sku_edit(e, sku)->received -= units - gone_before;
     shelf_note_move(e, sku);

@@ -29,10 +29,11 @@ void stock_note_missing(struct engine *e, uint32_t sku, int64_t units);
  * that were missing, are missing again. missing: how many that were before the other was given up. */
 void stock_reserve_again(struct engine *e, uint32_t sale, uint32_t sku, int64_t units,
                          int64_t missing);
-/* Of so many unshipped units that an order gives back, those that are missing or, since format 10, have not arrived. */
-int64_t stock_count_absent(const struct engine *e, uint32_t sku, int64_t units);
+/* Of so many unshipped units that an order gives back, those that are missing or, since format 10, cannot have arrived.
+ * removable: shelf_count_removable, from before the command changed any shipped units. */
+int64_t stock_count_absent(const struct engine *e, uint32_t sku, int64_t units, int64_t removable);
 /* sold → gone. Absent ones cannot go, so their order only stops waiting for them: returns how many are gone by this. */
-int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units);
+int64_t stock_consume(struct engine *e, uint32_t sku, int64_t units, int64_t removable);
 /* gone → sold; negative units undo that. */
 void stock_restore(struct engine *e, uint32_t sku, int64_t units);
 /* Units come in; negative: they are gone, and those that orders hold are missing. */

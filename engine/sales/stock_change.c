@@ -247,7 +247,8 @@ enum result stock_write_off(struct engine *e, const struct command *c, struct re
     /* A restore repeats lost shipments before the deliveries that they needed. */
     int64_t shipped = engine_hold(e) == HOLD_REASON_NONE ? sku_shelf_at(e, slot)->shipped : 0;
     int64_t most = sku_at(e, slot)->received - shipped;
-    if (units > most) { /* There are not so many. */
+    if (units > most) {                                     /* There are not so many. */
+        r->moved_units = sku_to_restock_at(e, slot)->units; /* It selects the advice. */
         return refuse_units(e, STOCK_WRITE_OFF, most, r);
     }
     if (!event_room_for(e, 1)) {

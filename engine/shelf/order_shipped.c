@@ -99,6 +99,9 @@ void shipments_note_import(struct engine *e)
 
 bool order_shipped_is_unknown(const struct engine *e, uint32_t slot)
 {
+    const struct scalars *all = scalars_at(e, 0);
+    uint64_t written_off = order_shelf_at(e, slot)->written_off_event;
+    bool was_recording = shipments_are_recorded(e) && written_off >= all->first_shipment_event;
     return (order_at(e, slot)->marks & ORDER_REHEARSED) == 0 && !order_has_shipped(e, slot) &&
-           order_shelf_at(e, slot)->written_off_event < scalars_at(e, 0)->first_import_event;
+           written_off < all->first_import_event && !was_recording;
 }

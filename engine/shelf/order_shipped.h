@@ -24,7 +24,8 @@ void shipments_note_earlier(struct engine *e);
 /* Call it before the event of an imported shipment is added. */
 void shipments_note_import(struct engine *e);
 /* Whether nobody has said if the written-off units of this refunded order had been shipped. The import of a shop's earlier
- * shipments covers only paid orders, so that is true of the refunds before it. */
+ * shipments covers only paid orders, so that is true of the refunds before it. Since format 10, it is not true of those after the
+ * shop's first shipment, because an import can also be the late record of a single parcel. */
 bool order_shipped_is_unknown(const struct engine *e, uint32_t slot);
 
 /* Of so many units that an order line gives back, those that are shipped. */

@@ -47,6 +47,12 @@ struct shelf_figures shelf_figures_of(const struct engine *e, uint32_t sku)
     return kit;
 }
 
+int64_t shelf_count_removable(const struct engine *e, uint32_t sku, bool stays_on_hand)
+{
+    int64_t in_stock = sku_at(e, sku)->received - sku_shelf_at(e, sku)->shipped;
+    return stays_on_hand ? in_stock : in_stock + sku_to_restock_at(e, sku)->units;
+}
+
 bool shipments_are_recorded(const struct engine *e)
 {
     return scalars_at(e, 0)->first_shipment_event != 0;

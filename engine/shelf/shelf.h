@@ -22,6 +22,10 @@ struct shelf_figures {
 /* All 0 in older formats. A kit has what its scarcest part allows, and the last move of any part. */
 struct shelf_figures shelf_figures_of(const struct engine *e, uint32_t sku);
 
+/* The most unshipped units of a SKU without parts that a refund or an exchange can take out of `received`. If they stay on hand,
+ * they join those that wait for a restock, and so cannot be among them. The result can be negative. */
+int64_t shelf_count_removable(const struct engine *e, uint32_t sku, bool stays_on_hand);
+
 /* Whether the shop records shipments, which it does from its first one on. Only then does a unit that is not marked as shipped
  * prove anything. Always false before format 10. */
 bool shipments_are_recorded(const struct engine *e);

@@ -7,6 +7,7 @@
 #include "engine/sales/parts.h"
 #include "engine/sales/sale.h"
 #include "engine/sales/stock.h"
+#include "engine/shelf/shelf.h"
 #include "engine/state/derived.h"
 
 /* Returns the units that a part of an ordered SKU lacks. */
@@ -35,21 +36,30 @@ static void count_incomplete(const struct engine *e, lacking_fn lacking, void *c
     }
 }
 
-/* demand: of all units that the order gives back. */
-static int64_t count_absent(const struct engine *e, void *demand, uint32_t, struct stock_part part)
+/* All units that an order gives back. */
+struct given_back {
+    struct demand demand;
+    bool stays_on_hand;
+};
+
+static int64_t count_absent(const struct engine *e, void *context, uint32_t, struct stock_part part)
 {
-    return stock_count_absent(e, part.sku, demand_item(demand, part.sku)->held);
+    struct given_back *given = context;
+    return stock_count_absent(e, part.sku, demand_item(&given->demand, part.sku)->held,
+                              shelf_count_removable(e, part.sku, given->stays_on_hand));
 }
 
 void order_units_missing(const struct engine *e, const struct order_line *lines,
-                         const uint32_t *units, uint32_t count, uint32_t *missing)
+                         const uint32_t *units, uint32_t count, bool stays_on_hand,
+                         uint32_t *missing)
 {
-    struct demand d;
-    d.count = 0;
+    struct given_back given;
+    given.demand.count = 0;
+    given.stays_on_hand = stays_on_hand;
     for (uint32_t i = 0; i < count; i++) {
-        demand_hold(e, &d, (struct order_line){lines[i].sku, units[i], 0});
+        demand_hold(e, &given.demand, (struct order_line){lines[i].sku, units[i], 0});
     }
-    count_incomplete(e, count_absent, &d, lines, units, count, missing);
+    count_incomplete(e, count_absent, &given, lines, units, count, missing);
 }
 
 /* Shipped units are part of both `sold` and `received`, so they cancel out. */

@@ -432,13 +432,20 @@ STATE = (
                     Says("Orders hold more units than were counted.",
                          "If sold units were shipped, set `unshipped` to the number that were not. If {units} units are "
                          "lost, write them off (POST /v1/skus/{sku}/write-off)."),
+                "r->detail == STOCK_WRITE_OFF && r->moved_units > 0":
+                    Says("The SKU has only {units} units apart from those in `to_restock`, which a write-off cannot take.",
+                         "If some of those are lost, count the shelf (POST /v1/skus/{sku}/count with `on_hand`). That puts the "
+                         "others on sale again.",
+                         "if some of those are lost, count the shelf, which puts the others on sale again: holdfastctl sku "
+                         "count SKU --on-hand COUNTED"),
                 "r->detail == STOCK_WRITE_OFF":
                     Says("The SKU has only {units} units, including those that are reserved or sold.",
                          ctl="holdfastctl sku get SKU")}, result=15,
             cause="An adjustment would remove reserved or sold units or raise the stock above its maximum, a count found "
                   "fewer units than orders need, or a write-off exceeds the units that were received and not shipped.",
             solution="Remove fewer units. If reserved or sold units are really gone, write them off with `POST "
-                     "/v1/skus/{sku}/write-off`."),
+                     "/v1/skus/{sku}/write-off`. If units in `to_restock` are gone, "
+                     "[count the shelf](../guides/warehouse.md#count-the-shelf)."),
     Problem("ORDER_NOT_PAYABLE", 409, "The order can no longer be paid", Says(ctl=SHOW_ORDER),
             fields=(ORDER_STATUS, REPLACED_BY, PAYMENT_STATE, REVIEW_REASON), result=16,
             cause="The order cannot be paid in its current status, or you confirmed a "
@@ -532,8 +539,9 @@ STATE = (
                          "add --restock if they are back and can be sold, or --no-restock if they are not"),
                 "r->detail == AMBIGUOUS_UNSHIPPED":
                     Says("The refund gives back units that are not recorded as shipped.",
-                         "Send `restock: true` to put them on sale again, or `restock: false` to write them off.",
-                         "add --restock to put them on sale again, or --no-restock to write them off"),
+                         "Send `restock: true` to put them on sale again or to free a backorder, or `restock: false` to write "
+                         "them off.",
+                         "add --restock to put them on sale again or to free a backorder, or --no-restock to write them off"),
                 "r->detail == AMBIGUOUS_SHIPPED":
                     Says("Order line {line} has both shipped and unshipped units.",
                          "Send `shipped: true` to take back shipped units, or `shipped: false` to cancel unshipped ones.",
@@ -720,7 +728,7 @@ NOT_NOW = (
                   "[still work](../operations/backup-and-restore.md#during-the-hold), but shipments and the warehouse's "
                   "counts do not.",
             solution="Retry after `Retry-After` with the same key. Payment platforms do this automatically. Keep a parcel "
-                     "until its shipment succeeds. If it has already left, "
+                     "until its shipment succeeds. If it has already left during a restore or a rollback, "
                      "[record it](../operations/backup-and-restore.md#6-count-the-shelf)."),
     Problem("QUEUE_FULL", 503, "Too many requests are waiting", fields=(RETRY_BY_HAND,),
             cause="The request queue of this gateway or of the leader is full, or the gateway has no "

@@ -358,9 +358,10 @@ struct model {
     bool no_database;
     bool is_on_hold, began_on_hold; /* now; when this batch began */
     bool awaits_withheld;
-    uint64_t first_import_event; /* 0: no shipment has been imported */
-    bool records_shipments;      /* since format 10 */
-    uint64_t forgotten;          /* orders that left since */
+    uint64_t first_import_event;   /* 0: no shipment has been imported */
+    bool records_shipments;        /* since format 10 */
+    uint64_t first_shipment_event; /* from which on it does */
+    uint64_t forgotten;            /* orders that left since */
     uint64_t pruned_before, outdated_before;
     uint64_t additions;               /* of stock, since format 7 */
     uint64_t lost_after, lost_before; /* the indexes around all restores */

@@ -151,7 +151,8 @@ int64_t model_refund_money(struct model *m, int order, int64_t amount, const str
                            struct str reason);
 /* Units that this order has just given back leave the stock. */
 void model_consume(struct model *m, const struct command *c, const struct model_units *units,
-                   uint64_t order, struct str by, struct str reason);
+                   const struct model_units *removable, uint64_t order, struct str by,
+                   struct str reason);
 /* If money of this order comes again: whose units count as sold again, and how many events tell of it all. */
 enum result model_plan_regain(struct model *m, int order, int *holder, int *events,
                               struct reply *r);

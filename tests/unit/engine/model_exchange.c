@@ -566,6 +566,7 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     int64_t credit = model_credit_for(old, x->held_price);
     int64_t refunded = count_money(m, x).refunded;
     uint32_t kept_shipped[ORDER_LINES_MAX] = {0};
+    const struct model_units removable = model_removable(m, false);
     hand_over_shipped(m, x, kept_shipped);
     if (gone->count > 0) {
         model_date_write_off(m, x->old, false);
@@ -576,6 +577,7 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     for (int part = 0; part < m->skus_count; part++) {
         released.of[part] -= taken.of[part];
     }
+    model_note_restock(m, old->sale, &released);
     model_leftover_change(m, old->sale, &released, 1);
     bool even = is_even(m, x);
     if (even) {
@@ -594,7 +596,7 @@ static void exchange_paid(struct model *m, struct exchange *x, const struct mode
     }
     model_note_write_off(m, x->old, written_off, false);
     old->replaced_by = first->replaced_by = o->id;
-    model_consume(m, c, gone, old->id, c->order_exchange.by, STR_LITERAL("exchange"));
+    model_consume(m, c, gone, &removable, old->id, c->order_exchange.by, STR_LITERAL("exchange"));
     model_set_status(m, x->old, ORDER_PAID);
     struct model_event *v = model_add_order_event(m, EVENT_ORDER_EXCHANGED, x->old);
     v->restocked = c->order_exchange.restock;

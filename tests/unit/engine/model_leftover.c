@@ -100,6 +100,17 @@ void model_note_addition(struct model *m, int part)
         (struct model_addition){++m->additions, m->time, model_available(m, part)};
 }
 
+void model_note_restock(struct model *m, int sale, const struct model_units *units)
+{
+    bool is_addition =
+        format_has_rule(m->format, RULE_CLOSED_SALE_GETS_NO_STOCK) && model_is_catalogue(m, sale);
+    for (int part = 0; is_addition && part < m->skus_count; part++) {
+        if (units->of[part] > 0) {
+            model_note_addition(m, part);
+        }
+    }
+}
+
 void model_leftover_change(struct model *m, int sale, const struct model_units *units, int sign)
 {
     for (int part = 0; part < m->skus_count; part++) {

@@ -66,6 +66,8 @@ void model_units_add(const struct model *m, struct model_units *sum, int sku, in
 /* The same, if some of the units are shipped. */
 void model_units_add_shipped(const struct model *m, struct model_units *sum, int sku, int64_t units,
                              int64_t shipped);
+/* The most unshipped units of each part that a refund or an exchange can write off. Call it before anything changes. */
+struct model_units model_removable(const struct model *m, bool by_platform);
 /* Adds what the order has not given back. */
 void model_units_add_order(const struct model *m, struct model_units *sum,
                            const struct model_order *o);
@@ -147,6 +149,8 @@ int64_t model_worth(const struct model *m, const struct model_order *money,
 void model_note_stop(struct model *m, int sale, const struct command_sale *next);
 /* Units are about to be added. */
 void model_note_addition(struct model *m, int part);
+/* Call it before a refund or an exchange in this sale restocks the units. */
+void model_note_restock(struct model *m, int sale, const struct model_units *units);
 /* An order of the sale releases these units (sign 1), or takes them (-1). */
 void model_leftover_change(struct model *m, int sale, const struct model_units *units, int sign);
 void model_leftover_change_by_order(struct model *m, const struct model_order *o, int sign);

@@ -29,32 +29,45 @@ static enum result refund_lines(struct model *m, const struct command *c,
     return RESULT_OK;
 }
 
-/* Of so many unshipped units, those that are missing or have not arrived. available: while their order has them. */
-static int64_t units_absent(const struct model *m, int part, int64_t units, int64_t available)
+static bool is_by_platform(const struct command *c)
 {
-    int64_t backordered = 0;
-    if (m->records_shipments) {
-        backordered = -available;
-    } else if (m->format >= 10) {
-        backordered = units - m->skus[part].received;
+    return str_equal(c->key, STR_LITERAL("platform"));
+}
+
+struct model_units model_removable(const struct model *m, bool by_platform)
+{
+    struct model_units units = {};
+    for (int part = 0; part < m->skus_count; part++) {
+        const struct model_sku *s = &m->skus[part];
+        if (!s->has_parts) {
+            units.of[part] =
+                s->received - model_shelf(m, part).shipped + (by_platform ? 0 : s->to_restock);
+        }
     }
+    return units;
+}
+
+/* Of so many unshipped units, those that are missing or cannot have arrived. */
+static int64_t units_absent(const struct model *m, int part, int64_t units,
+                            const struct model_units *removable)
+{
+    int64_t backordered = m->format >= 10 ? units - removable->of[part] : 0;
     return MIN(units, MAX(m->skus[part].missing, backordered));
 }
 
 void model_consume(struct model *m, const struct command *c, const struct model_units *units,
-                   uint64_t order, struct str by, struct str reason)
+                   const struct model_units *removable, uint64_t order, struct str by,
+                   struct str reason)
 {
     int64_t gone[MODEL_SKUS_MAX];
     for (int i = 0; i < units->count; i++) { /* what is missing was written off before */
         struct model_sku *s = &m->skus[units->skus[i]];
         int64_t all = units->of[units->skus[i]];
         int64_t shipped = units->shipped[units->skus[i]]; /* These were not missing. */
-        int64_t absent = units_absent(m, units->skus[i], all - shipped,
-                                      model_available(m, units->skus[i]) - all);
+        int64_t absent = units_absent(m, units->skus[i], all - shipped, removable);
         gone[i] = all - absent;
         m->reached[PATH_BACKORDER_FREED] += absent > s->missing;
-        if (m->records_shipments && str_equal(c->key, STR_LITERAL("platform")) &&
-            gone[i] > shipped) {
+        if (m->records_shipments && is_by_platform(c) && gone[i] > shipped) {
             s->to_restock = MIN(s->to_restock + gone[i] - shipped, STOCK_MAX);
             m->reached[PATH_TO_RESTOCK]++;
         }
@@ -82,6 +95,7 @@ struct plan {
     uint32_t units[ORDER_LINES_MAX];
     uint32_t shipped[ORDER_LINES_MAX]; /* of those */
     bool whole;                        /* nothing is left afterwards */
+    bool are_absent;                   /* the units leave in a step before the last refund */
     bool were_gone;                    /* the units were written off before */
 };
 
@@ -232,18 +246,18 @@ static struct model_units units_gone(const struct model *m, const struct model_o
     return gone;
 }
 
-/* The absent parts among these unshipped units of each order line. were_given: the order has given them back already. */
+/* The absent parts among these unshipped units of each order line. */
 static struct model_units parts_absent(const struct model *m, const struct model_order *o,
-                                       const uint32_t *units, bool were_given)
+                                       const uint32_t *units, bool by_platform)
 {
+    const struct model_units removable = model_removable(m, by_platform);
     struct model_units parts = {0};
     for (uint32_t i = 0; i < o->lines_count; i++) {
         model_units_add(m, &parts, o->lines[i].sku, units[i]);
     }
     for (int i = 0; i < parts.count; i++) {
         int part = parts.skus[i];
-        int64_t available = model_available(m, part) - (were_given ? parts.of[part] : 0);
-        parts.of[part] = units_absent(m, part, parts.of[part], available);
+        parts.of[part] = units_absent(m, part, parts.of[part], &removable);
     }
     return parts;
 }
@@ -270,7 +284,7 @@ static uint32_t units_missing(const struct model *m, int sku, uint32_t units,
 void model_note_write_off(struct model *m, int order, const uint32_t *units, bool ends_order)
 {
     struct model_order *o = &m->orders[order];
-    struct model_units absent = parts_absent(m, o, units, true);
+    struct model_units absent = parts_absent(m, o, units, false);
     for (uint32_t i = 0; m->format >= 6 && o->rehearsed && i < o->lines_count; i++) {
         if (ends_order) {
             o->ended_unstocked = o->ended_unstocked || units[i] > 0;
@@ -285,7 +299,13 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
 {
     struct model_order *o = &m->orders[order];
     const struct model_units gone = units_gone(m, o, p, c);
+    const struct model_units removable = model_removable(m, is_by_platform(c));
     bool paid = o->status == ORDER_PAID;
+    struct model_units restocked = {0};
+    for (uint32_t i = 0; paid && c->order_refund.restock && i < o->lines_count; i++) {
+        model_units_add(m, &restocked, o->lines[i].sku, p->units[i]);
+    }
+    model_note_restock(m, o->sale, &restocked);
     model_change_shipped(m, order, p->shipped, -1, SHIPMENT_REFUND, c);
     if (gone.count > 0) {
         model_date_write_off(m, order, p->whole);
@@ -309,12 +329,8 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
             model_move_shelf(m, o->lines[i].sku);
         }
     }
-    if (gone.count > 0 && !p->were_gone) {
+    if (gone.count > 0 && !p->were_gone && !p->are_absent) {
         model_note_write_off(m, order, p->units, p->whole);
-    }
-    struct model_units restocked = {0};
-    for (uint32_t i = 0; paid && c->order_refund.restock && i < o->lines_count; i++) {
-        model_units_add(m, &restocked, o->lines[i].sku, p->units[i]);
     }
     model_leftover_change(m, o->sale, &restocked, 1);
     o->restorable = m->format >= 5;
@@ -328,7 +344,7 @@ static void give_back(struct model *m, int order, const struct plan *p, const st
             ->stock.order = o->id;
     }
     if (gone.count > 0 && !p->were_gone) {
-        model_consume(m, c, &gone, o->id, c->order_refund.by, c->order_refund.reason);
+        model_consume(m, c, &gone, &removable, o->id, c->order_refund.by, c->order_refund.reason);
     }
     model_set_status(m, order, p->whole ? ORDER_REFUNDED : ORDER_PAID);
     if (paid && p->whole) {
@@ -421,12 +437,12 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         r->detail = SUBJECT_LOST_ORDER;
         return RESULT_ORDER_NOT_REFUNDABLE;
     }
-    struct plan missing = {0};
+    struct plan missing = {.are_absent = true};
     uint32_t unshipped[ORDER_LINES_MAX];
     for (uint32_t i = 0; i < holder->lines_count; i++) {
         unshipped[i] = p.units[i] - p.shipped[i];
     }
-    struct model_units absent = parts_absent(m, holder, unshipped, false);
+    struct model_units absent = parts_absent(m, holder, unshipped, is_by_platform(c));
     bool splits = m->format >= 6 && p.whole && units_gone(m, holder, &p, c).count > 0;
     for (uint32_t i = 0; splits && i < holder->lines_count; i++) {
         missing.units[i] = units_missing(m, holder->lines[i].sku, unshipped[i], &absent);
@@ -492,10 +508,14 @@ static struct model_units units_restored(const struct model *m, const struct mod
     return units;
 }
 
-/* Whether the order's last write-off is from before the shop imported its earlier shipments. */
+/* Whether the order's last write-off is from before the shop recorded any shipment, and imported its earlier ones. */
 static bool predates_import(const struct model *m, const struct model_order *o)
 {
-    return !o->rehearsed && !model_has_shipped(o) && o->written_off_event < m->first_import_event;
+    uint64_t known_from = m->first_import_event;
+    if (m->records_shipments) {
+        known_from = MIN(known_from, m->first_shipment_event);
+    }
+    return !o->rehearsed && !model_has_shipped(o) && o->written_off_event < known_from;
 }
 
 enum result model_plan_regain(struct model *m, int order, int *holder, int *events, struct reply *r)

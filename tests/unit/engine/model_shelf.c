@@ -64,6 +64,14 @@ void model_move_all_shelves(struct model *m, int64_t time)
 
 /* ---- shipments ---- */
 
+static void note_shipment(struct model *m, bool counts)
+{
+    if (counts && !m->records_shipments) {
+        m->records_shipments = true;
+        m->first_shipment_event = m->events_next;
+    }
+}
+
 bool model_has_shipped(const struct model_order *o)
 {
     bool has_shipped = false;
@@ -182,7 +190,7 @@ static void record_shipment(struct model *m, int order, const uint32_t *units,
         m->first_import_event = m->events_next;
     }
     if (c->kind == COMMAND_ORDER_SHIP) {
-        m->records_shipments = m->format >= 10;
+        note_shipment(m, m->format >= 10);
         o->exchanges_closed = true;
         model_change_shipped(m, order, units, 1,
                              c->order_ship.is_import ? SHIPMENT_IMPORT : SHIPMENT_SHIP, c);
@@ -236,10 +244,10 @@ enum result model_order_ship(struct model *m, const struct command *c, struct re
 
 void model_find_shipments(struct model *m)
 {
-    m->records_shipments = m->first_import_event != 0;
+    note_shipment(m, m->first_import_event != 0);
     for (int sku = 0; sku < m->skus_count; sku++) {
         if (!m->skus[sku].has_parts && shipped_units(m, sku) > 0) {
-            m->records_shipments = true;
+            note_shipment(m, true);
         }
     }
 }
@@ -388,7 +396,7 @@ enum result model_shipped_import(struct model *m, const struct command *c, struc
     if (m->first_import_event == 0) {
         m->first_import_event = m->events_next;
     }
-    m->records_shipments = m->format >= 10;
+    note_shipment(m, m->format >= 10);
     s->imported += units;
     model_move_shelf(m, sku);
     model_add_stock_event(m, EVENT_STOCK_SHIPMENT_IMPORTED, sku)->stock.change = units;

@@ -207,6 +207,7 @@ enum result model_stock_write_off(struct model *m, const struct command *c, stru
     int64_t left = s->received - (m->is_on_hold ? 0 : model_shelf(m, sku).shipped);
     if (units > left) {
         r->detail = STOCK_WRITE_OFF;
+        r->moved_units = s->to_restock;
         r->amount = left > 0 ? left : 0; /* below 0: oversold, and written off */
         return RESULT_INSUFFICIENT_STOCK;
     }
