@@ -9,13 +9,16 @@ constexpr int64_t SCRATCH_AMOUNT = 20;
 
 struct on_hand {
     int64_t of[PARTS];
+    int64_t missing[PARTS];
 };
 
 static struct on_hand read_on_hand(const struct warehouse *w)
 {
     struct on_hand on_hand;
     for (int part = 0; part < PARTS; part++) {
-        on_hand.of[part] = shop_read_sku(&w->shop, part).on_hand;
+        const struct sku_view v = shop_read_sku(&w->shop, part);
+        on_hand.of[part] = v.on_hand;
+        on_hand.missing[part] = v.missing;
     }
     return on_hand;
 }
@@ -68,6 +71,17 @@ static void check_questions(struct warehouse *w, const struct return_terms *term
 static bool states_write_off(const struct return_terms *terms)
 {
     return !terms->restock && ((terms->omitted & ~terms->asked) & SHOP_RESTOCK) == 0;
+}
+
+/* The unshipped units that the shop has written off were broken, unless they were missing, so it throws them away. */
+static void discard_unshipped(struct warehouse *w, struct on_hand before, struct basket units,
+                              struct basket sent)
+{
+    for (int part = 0; part < PARTS; part++) {
+        int64_t unshipped = basket_parts(units, part) - basket_parts(sent, part);
+        int64_t broken = MAX(unshipped - before.missing[part], 0);
+        w->shelves[part].present -= MIN(broken, w->shelves[part].present);
+    }
 }
 
 /* The shop always says what is new to the engine: that units are back, and that it keeps a fee. */
@@ -123,6 +137,9 @@ enum result returns_refund(struct warehouse *w, struct parcels *p, struct basket
     }
     if (terms.restock || shop_read_order(&w->shop, p->order, &held, &shipped) != ORDER_REFUNDED) {
         warehouse_end_sent(w, p, given.sent, terms.restock);
+        if (states_write_off(&terms)) { /* It keeps those of a last refund, which can come back. */
+            discard_unshipped(w, before, b, given.sent);
+        }
     }
     return RESULT_OK;
 }
@@ -153,6 +170,9 @@ enum result returns_exchange(struct warehouse *w, struct parcels *p, struct bask
     p->money.debt += reply.refunded_amount;
     p->money.irregularity = IRREGULAR_UNKNOWN;
     warehouse_end_sent(w, p, given.sent, terms.restock);
+    if (states_write_off(&terms)) {
+        discard_unshipped(w, before, units, given.sent);
+    }
     p->order = reply.order;
     return RESULT_OK;
 }
