@@ -73,13 +73,14 @@ static bool states_write_off(const struct return_terms *terms)
     return !terms->restock && ((terms->omitted & ~terms->asked) & SHOP_RESTOCK) == 0;
 }
 
-/* The unshipped units that the shop has written off were broken, unless they were missing, so it throws them away. */
+/* The unshipped units that the shop has written off were broken, unless they were missing, so it throws them away. It
+ * leaves the units that were written off earlier and are no longer on hand, because their order can bring them back. */
 static void discard_unshipped(struct warehouse *w, struct on_hand before, struct basket units,
                               struct basket sent)
 {
     for (int part = 0; part < PARTS; part++) {
         int64_t unshipped = basket_parts(units, part) - basket_parts(sent, part);
-        int64_t broken = MAX(unshipped - before.missing[part], 0);
+        int64_t broken = MAX(MIN(unshipped - before.missing[part], before.of[part]), 0);
         w->shelves[part].present -= MIN(broken, w->shelves[part].present);
     }
 }
