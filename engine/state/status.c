@@ -82,6 +82,11 @@ bool engine_may_have_forgotten(const struct engine *e, uint64_t order)
            order_id_index(order) < e->root->index && order_id_shard(order) < e->root->shards;
 }
 
+uint64_t engine_pruned_before(const struct engine *e)
+{
+    return engine_initialized(e) ? scalars_at(e, 0)->pruned_before : 0;
+}
+
 bool engine_may_have_pruned(const struct engine *e, uint64_t order)
 {
     return engine_initialized(e) && order_id_index(order) < scalars_at(e, 0)->pruned_before &&

@@ -33,6 +33,8 @@ bool engine_has_database(const struct engine *e);
 bool engine_can_set_database(const struct engine *e, bool none);
 /* An order that is not here may have been forgotten in such a cluster: nobody can tell. */
 bool engine_may_have_forgotten(const struct engine *e, uint64_t order);
+/* Orders that were placed before this log index no longer return to memory. 0: none were pruned. */
+uint64_t engine_pruned_before(const struct engine *e);
 /* An order that is not here is as old as orders that were pruned from PostgreSQL: it may have been one. */
 bool engine_may_have_pruned(const struct engine *e, uint64_t order);
 /* The order was placed before PostgreSQL lost events, so its row may be missing or outdated. Since format 9. */

@@ -164,6 +164,7 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
     m->no_database = !engine_has_database(g->engine);
     m->on_hold_since_ms =
         engine_hold(g->engine) == HOLD_REASON_RESTORE ? engine_time_ms(g->engine) : 0;
+    m->pruned_before = engine_pruned_before(g->engine);
     m->knows_withheld = engine_knows_withheld(g->engine);
     two_histories_put_status(g->histories, m);
     m->format_raised_index = engine_last_raise(g->engine).index;

@@ -224,6 +224,8 @@ def test_author_is_erased(shop: Shop) -> None:
 
 def test_pruned_orders_leave_totals(shop: Shop) -> None:
     """A second run adds to the totals of the first."""
+    for order in shop.cluster.ctl_json("order", "list", "--unshipped", "--all"):
+        shop.ctl("order", "ship", order["order_id"])
     for _ in range(2):
         for _ in range(4):
             shop.ctl("order", "ship", shop.sell("mug"))
@@ -239,7 +241,11 @@ def test_pruned_orders_leave_totals(shop: Shop) -> None:
 def test_pruned_orders_are_imported_as_a_total(shop: Shop) -> None:
     """A restore undoes that total, and later pruning keeps it apart from its own."""
     shop.sell(f"{CUP}=3")
+    shop.wait_archived()
+    # An unshipped order is pruned only while the shop has no shipments.
+    shop.sql("CREATE TABLE hidden AS TABLE holdfast.shipments; DELETE FROM holdfast.shipments")
     shop.prune_orders()
+    shop.sql("INSERT INTO holdfast.shipments TABLE hidden; DROP TABLE hidden")
     end = shop.sql("SELECT max(sequence) || ', ' || max(log_index) FROM holdfast.watermark")[0]
     shop.ctl("order", "ship", "--paid-before", "now", "--yes", *shop.databases)
     shop.wait_persisted()

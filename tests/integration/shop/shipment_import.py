@@ -10,7 +10,7 @@ from typing import Any
 import harness
 from cluster import Cluster
 from clusters.persisting import cluster_with_postgres, wait_persisted
-from holdfastctl import REFUSED, USAGE
+from holdfastctl import FAILURE, REFUSED, USAGE
 from skips import require_postgres
 
 BUILD = harness.build()
@@ -133,6 +133,32 @@ def test_the_import_does_not_restart_the_age_of_orders() -> None:
         shop.ctl("audit", "--postgres-url", url)
 
 
+def test_pruning_ends_before_an_unshipped_order() -> None:
+    require_postgres()
+    with cluster_with_postgres(BUILD, *RETENTION, gateway=False) as (cluster, database, url):
+        shop = Shop(cluster)
+
+        def prune(**how: Any) -> tuple[int, int]:
+            shop.wait_in_memory(0)
+            wait_persisted(cluster)
+            database.sql("""UPDATE holdfast.orders SET created_at = created_at - interval '3 days',
+                                                       changed_at = changed_at - interval '3 days';
+                            UPDATE holdfast.outbox SET created_at = created_at - interval '3 days'""", url)
+            shop.ctl("outbox", "prune", "--older-than", "1d", "--yes", "--postgres-url", url)
+            pruned = shop.ctl_json("order", "prune", "--older-than", "2d", "--yes", "--postgres-url", url, **how)
+            return pruned["orders"], pruned["unshipped"]
+
+        first, exchanged, partial, last = (shop.sell("mug=2") for _ in range(4))
+        new = shop.ctl_json("order", "exchange", exchanged, "--line", "lid=2")["order_id"]
+        for words in [first], [partial, "--line", "mug=1"], [last]:
+            shop.ctl("order", "ship", *words)
+        assert prune(status=FAILURE, says="kept 2 paid orders with unshipped units") == (1, 2)
+        shop.ctl("order", "refund", new, "--restock")
+        shop.ctl("order", "ship", partial)
+        assert prune() == (4, 0)
+        shop.ctl("audit", "--postgres-url", url)
+
+
 def test_pruned_orders() -> None:
     require_postgres()
     with cluster_with_postgres(BUILD, *RETENTION, gateway=False) as (cluster, database, url):
@@ -148,7 +174,13 @@ def test_pruned_orders() -> None:
                          UPDATE holdfast.orders SET changed_at = created_at WHERE holdfast.order_id_text(id) <> '{kept}';
                          UPDATE holdfast.outbox SET created_at = created_at - interval '3 days'""", url)
         shop.ctl("outbox", "prune", "--older-than", "1d", "--yes", *postgres)
+        # Release 0.7.0 pruned partly shipped orders too. This one does so only if it sees no shipment.
+        database.sql("CREATE TABLE hidden AS TABLE holdfast.shipments; DELETE FROM holdfast.shipments", url)
         pruned = shop.ctl_json("order", "prune", "--older-than", "2d", "--yes", *postgres)
+        database.sql("INSERT INTO holdfast.shipments TABLE hidden;"
+                     "SELECT holdfast.fold_shipments(shard, ARRAY[order_id]) FROM hidden", url)
+        again = shop.ctl_json("order", "prune", "--older-than", "2d", "--dry-run", *postgres)
+        assert again["unshipped"] == 0, "an order that can no longer ship does not end the period"
         assert (pruned["orders"], pruned["stay"]) == (2, 1), pruned
         shop.sell("mug=32")
         before = shop.now()

@@ -7,6 +7,9 @@
  * Happy path: which orders are old enough, and how many can go → the cluster no longer recalls orders of
  * that time → which of them it still has in memory → all others are deleted, shard by shard.
  *
+ * No order of a pruned period can be changed, even if its rows remain. In a shop that records shipments, the period
+ * therefore ends before the oldest paid order with unshipped units.
+ *
  * Failure modes: interrupted at any point, the next run does what is left. Until then orders that are not
  * deleted yet can be read, but no longer changed.
  *
@@ -37,6 +40,7 @@ struct pruning {
     uint64_t *held;        /* those of them that are in memory, by shard and id */
     size_t held_count, held_max;
     json_int_t orders, stay, to_return; /* counted so far */
+    json_int_t unshipped;               /* orders that are old enough, and end the period early */
 };
 
 /* ---- orders in memory ---- */
@@ -196,6 +200,74 @@ static enum ctl_exit find_bound(struct pruning *p, bool *held_by_outbox)
     return rv;
 }
 
+/* ---- unshipped orders ---- */
+
+/* An order from an exchange needs the order that has its payment, so it is as old as that one. */
+#define UNSHIPPED_SQL                                                                              \
+    "SELECT count(*) AS orders, min(least(o.id, o.paid_with)) AS oldest FROM holdfast.orders o"    \
+    " WHERE o.status = 'paid' AND NOT o.rehearsal AND least(o.id, o.paid_with) BETWEEN $1 AND $2"  \
+    " AND EXISTS (SELECT FROM holdfast.order_lines l WHERE l.order_id = o.id"                      \
+    "  AND l.shard = o.shard AND l.quantity > l.refunded + l.shipped)"
+
+static enum ctl_exit find_shipments(struct pruning *p, bool *has_shipments)
+{
+    enum ctl_exit rv = CTL_OK;
+    *has_shipments = false;
+    for (size_t i = 0; rv == CTL_OK && !*has_shipments && i < p->servers.known.count; i++) {
+        json_t *record = nullptr;
+        rv = prune_run(p->ctl, p->servers.connections[i],
+                       "SELECT EXISTS (SELECT FROM holdfast.shipments) AS found", nullptr, 0, true,
+                       &record);
+        *has_shipments = json_is_true(json_object_get(record, "found"));
+        json_decref(record);
+    }
+    return rv;
+}
+
+/* Lowers p->before_index to the oldest unshipped order. One from a period that was pruned earlier can never be shipped, so it
+ * does not count. */
+static enum ctl_exit keep_unshipped(struct pruning *p)
+{
+    Holdfast__Response *response;
+    bool has_shipments;
+    enum ctl_exit rv = find_shipments(p, &has_shipments);
+    if (rv != CTL_OK || !has_shipments) {
+        return rv;
+    }
+    rv = ctl_read_status(p->ctl, CLIENT_TARGET_LEADER, &response);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    char first[24], last[24];
+    const char *const values[] = {first, last};
+    snprintf(first, sizeof first, "%" PRIu64,
+             order_id_make(response->node_status->pruned_before, 0, 0));
+    snprintf(last, sizeof last, "%" PRIu64, order_id_make(p->before_index, 0, 0) - 1);
+    ctl_free(response);
+    for (size_t i = 0; rv == CTL_OK && i < p->servers.known.count; i++) {
+        json_t *found = nullptr;
+        rv = prune_run(p->ctl, p->servers.connections[i], UNSHIPPED_SQL, values,
+                       ARRAY_COUNT(values), true, &found);
+        if (integer(found, "orders") > 0) {
+            p->unshipped += integer(found, "orders");
+            p->before_index =
+                MIN(p->before_index, order_id_index((uint64_t)integer(found, "oldest")));
+        }
+        json_decref(found);
+    }
+    return rv;
+}
+
+static void explain_unshipped(const struct pruning *p)
+{
+    ctl_say("kept %zu paid %s with unshipped units, and every order after the oldest of them, "
+            "because no order of a pruned period can be shipped or refunded",
+            COUNTED((size_t)p->unshipped, "order"));
+    ctl_hint(
+        "holdfastctl order list --unshipped --all, and ship or refund the oldest; if they have "
+        "left the warehouse, holdfastctl order ship --paid-before TIME");
+}
+
 /* ---- the command ---- */
 
 static enum ctl_exit confirm(struct pruning *p)
@@ -216,9 +288,10 @@ static enum ctl_exit stop_recalls(struct pruning *p)
 
 static void print(struct pruning *p, bool dry)
 {
-    ctl_print(p->ctl, "orders, older_than, stay, to_return=AWAITING REFUND, pruned",
-              json_pack("{s:I, s:s, s:I, s:I, s:b}", "orders", p->orders, "older_than", p->moment,
-                        "stay", p->stay, "to_return", p->to_return, "pruned", !dry));
+    ctl_print(p->ctl, "orders, older_than, stay, to_return=AWAITING REFUND, pruned, unshipped",
+              json_pack("{s:I, s:s, s:I, s:I, s:b, s:I}", "orders", p->orders, "older_than",
+                        p->moment, "stay", p->stay, "to_return", p->to_return, "pruned", !dry,
+                        "unshipped", p->unshipped));
 }
 
 /* With the same age for both, the orders of the seconds between the two commands would be held back each time. */
@@ -280,7 +353,8 @@ static enum ctl_exit prune(struct pruning *p, bool dry)
     bool held_by_outbox = false;
     enum ctl_exit rv = find_bound(p, &held_by_outbox);
     if (rv == CTL_OK && p->before_index > 0) {
-        rv = read_held(p);
+        rv = keep_unshipped(p);
+        rv = rv == CTL_OK ? read_held(p) : rv;
         rv = rv == CTL_OK ? prune_servers(p, true) : rv;
     }
     if (rv == CTL_OK && !dry && p->orders > 0) {
@@ -293,6 +367,10 @@ static enum ctl_exit prune(struct pruning *p, bool dry)
         return rv;
     }
     print(p, dry);
+    if (p->unshipped > 0) {
+        explain_unshipped(p);
+        return CTL_FAILURE;
+    }
     if (held_by_outbox) {
         ctl_say("more orders are old enough, but they are kept because their events are still in "
                 "the outbox");

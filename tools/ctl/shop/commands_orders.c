@@ -295,7 +295,8 @@ static const struct ctl_command rows[] = {
      "that period can be changed.\n"
      "\n"
      "Orders with a payment to refund are kept. Orders whose events are still in the outbox\n"
-     "are also kept, so run 'outbox prune' first.\n"
+     "are also kept, so run 'outbox prune' first. If the shop records shipments, the period\n"
+     "ends before the oldest paid order with unshipped units, and the exit status is 1.\n"
      "\n"
      "The command works in small batches while the cluster accepts orders. If it is\n"
      "interrupted, run it again.",
