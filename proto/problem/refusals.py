@@ -726,7 +726,7 @@ NOT_NOW = (
                   "Or the whole cluster has [started without PostgreSQL](../operations/rollback.md#the-hold-after-a-start). "
                   "The request was not executed. Reads and some changes by staff "
                   "[still work](../operations/backup-and-restore.md#during-the-hold), but shipments and the warehouse's "
-                  "counts do not.",
+                  "counts do not. After a restore, other counts and restocks wait until the list of losses is applied.",
             solution="Retry after `Retry-After` with the same key. Payment platforms do this automatically. Keep a parcel "
                      "until its shipment succeeds. If it has already left during a restore or a rollback, "
                      "[record it](../operations/backup-and-restore.md#6-count-the-shelf)."),

@@ -38,6 +38,7 @@ static const char *const names[UINT8_MAX + 1] = {
     [AUDIT_MIGRATE_UP] = "migrate.up",
     [AUDIT_PERSIST_ADOPT] = "persist.adopt",
     [AUDIT_PERSIST_ACCEPT_LOSS] = "persist.accept-loss",
+    [AUDIT_CLUSTER_APPLY_LOSSES] = "cluster.apply-losses",
     [AUDIT_CLUSTER_RESUME] = "cluster.resume",
     [AUDIT_NODE_REBUILD] = "node.rebuild",
 };

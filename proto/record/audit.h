@@ -41,6 +41,7 @@ enum audit_action {
     AUDIT_CLUSTER_RESUME = 158, /* noted by the leader */
     AUDIT_NODE_REBUILD = 159,
     AUDIT_WEBHOOK_CLEAR_WARNING = 160,
+    AUDIT_CLUSTER_APPLY_LOSSES = 161,
 };
 #define AUDIT_NOTES   128                      /* the first of them */
 #define AUDIT_UNKNOWN "unknown"                /* an action of a newer program */

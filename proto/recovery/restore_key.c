@@ -7,7 +7,6 @@
 #include <string.h>
 
 #define PREFIX      "restore-"
-#define TOOL_SCOPE  "k:ctl"
 #define DIGITS      "0123456789"
 #define HASH_DIGITS 16
 
@@ -19,6 +18,14 @@ void restore_key_write(char out[static KEY_SIZE_MAX + 1], int64_t last_index, co
     crypto_generichash(hash, sizeof hash, (const uint8_t *)id, strlen(id), NULL, 0);
     sodium_bin2hex(hex, sizeof hex, hash, HASH_DIGITS / 2);
     snprintf(out, KEY_SIZE_MAX + 1, PREFIX "%" PRId64 "-%s-%s", last_index, step, hex);
+}
+
+void restore_key_write_applied(char out[static KEY_SIZE_MAX + 1],
+                               const uint8_t cluster_id[static CLUSTER_ID_SIZE])
+{
+    char hex[2 * CLUSTER_ID_SIZE + 1];
+    sodium_bin2hex(hex, sizeof hex, cluster_id, CLUSTER_ID_SIZE);
+    snprintf(out, KEY_SIZE_MAX + 1, PREFIX "applied-%s", hex);
 }
 
 struct str restore_key_payment_event(void)
@@ -35,7 +42,7 @@ bool restore_key_has_prefix(const struct command *c)
 
 static bool is_tool_key(const struct command *c)
 {
-    return str_equal(c->scope, STR_LITERAL(TOOL_SCOPE)) && restore_key_has_prefix(c);
+    return str_equal(c->scope, STR_LITERAL(RESTORE_KEY_SCOPE)) && restore_key_has_prefix(c);
 }
 
 /* name: what the name of the step must begin with. */

@@ -69,6 +69,7 @@ static enum restore_result check_arguments(struct restore *r)
     static const uint8_t zero[LINK_CLUSTER_ID_SIZE];
     const struct restore_config *c = r->config;
     bool self = false;
+    uint64_t lowest_id = UINT64_MAX;
     if (cluster_id_parse(c->cluster_id, r->cluster_id) < 0 ||
         memcmp(r->cluster_id, zero, sizeof zero) == 0) {
         return fail(r, RESTORE_INVALID,
@@ -91,6 +92,7 @@ static enum restore_result check_arguments(struct restore *r)
         r->members[i].role = REPLICA_VOTER;
         CHECK(replica_address_join(m.raft_address, m.node_address, r->members[i].address));
         self = self || m.id == c->id;
+        lowest_id = m.id < lowest_id ? m.id : lowest_id;
     }
     if (!self) {
         return fail(r, RESTORE_INVALID, "the list of members does not include this node's id, %llu",
@@ -98,6 +100,16 @@ static enum restore_result check_arguments(struct restore *r)
     }
     if (log_seed_position(r->members, c->members_count, 1, 1, &r->position) < 0) {
         return fail(r, RESTORE_INVALID, "two members have the same id or the same address");
+    }
+    if (c->first_index != 0 && c->index_gap != 0) {
+        return fail(r, RESTORE_INVALID, "--first-index and --index-gap cannot be used together");
+    }
+    /* The members must agree, and each would read another time from its clock. */
+    if (c->first_index == 0 && c->index_gap == 0 && c->id != lowest_id) {
+        return fail(r, RESTORE_INVALID,
+                    "node %llu needs --index-gap: restore node %llu first, and pass the INDEX GAP "
+                    "that it prints",
+                    (unsigned long long)c->id, (unsigned long long)lowest_id);
     }
     if (strlen(c->data_dir) == 0 || strlen(c->data_dir) > PATH_SIZE - 64) {
         return fail(r, RESTORE_INVALID, "'%.80s' is not a valid path for a data directory",
@@ -129,6 +141,14 @@ uint64_t restore_first_index(const struct snapshot_header *h)
                : 0;
 }
 
+uint64_t restore_choose_gap(int64_t backup_ms, int64_t now_ms)
+{
+    constexpr uint64_t ENTRIES_PER_MS_MAX = 10;         /* No cluster keeps up this rate. */
+    constexpr uint64_t PERIOD = 16 * RESTORE_INDEX_GAP; /* 80 days */
+    uint64_t age_ms = (uint64_t)now_ms - (uint64_t)backup_ms;
+    return RESTORE_INDEX_GAP + age_ms * ENTRIES_PER_MS_MAX % PERIOD;
+}
+
 size_t restore_read_voters(const struct snapshot_header *h,
                            struct replica_member voters[static REPLICA_MEMBERS_MAX])
 {
@@ -147,6 +167,16 @@ size_t restore_read_voters(const struct snapshot_header *h,
     return count;
 }
 
+/* With a first index, this is the smallest gap that it may leave. */
+static uint64_t find_gap(const struct restore_config *c, const struct snapshot_header *h)
+{
+    if (c->first_index != 0) {
+        return RESTORE_INDEX_GAP;
+    }
+    /* The header's wall_ms would not do, because `backup restore` writes the same state anew each time. */
+    return c->index_gap != 0 ? c->index_gap : restore_choose_gap(h->time_ms, c->now_ms);
+}
+
 /* Loads and proves the snapshot, and computes what the new cluster's checkpoint is called. */
 static enum restore_result prepare(struct restore *r)
 {
@@ -158,7 +188,9 @@ static enum restore_result prepare(struct restore *r)
     }
     bool known = position_decode(&old, h->position, h->position_size) == 0 && old.term > 0 &&
                  old.index >= h->index && engine_initialized(e);
-    if (!known || old.index > ORDER_ID_INDEX_MAX - RESTORE_INDEX_GAP) {
+    uint64_t gap = find_gap(r->config, h);
+    CHECK(gap >= RESTORE_INDEX_GAP && gap <= ORDER_ID_INDEX_MAX);
+    if (!known || old.index > ORDER_ID_INDEX_MAX - gap) {
         engine_destroy(e);
         return known ? fail(r, RESTORE_REFUSED,
                             "%s: log index %llu is too high: no indexes are left for a restored "
@@ -187,7 +219,7 @@ static enum restore_result prepare(struct restore *r)
                     "be used twice",
                     (unsigned long long)lowest);
     }
-    uint64_t index = (first != 0 ? first : lowest) - 1;
+    uint64_t index = first != 0 ? first - 1 : old.index + gap;
     uint64_t term = (old.term / RESTORE_TERMS + 1) * RESTORE_TERMS;
     CHECK(log_seed_position(r->members, r->config->members_count, index, term, &r->position) == 0);
     engine_rebase(e, r->cluster_id, RESTORE_INDEX_GAP, index / RESTORE_INDEX_GAP, keep_changed, r);
@@ -198,6 +230,7 @@ static enum restore_result prepare(struct restore *r)
                                        .blocks_count = h->blocks_count};
     r->meta.position_size = (uint32_t)position_encode(&r->position, r->meta.position);
     r->report->first_index = index + 1;
+    r->report->index_gap = index - old.index;
     r->report->digest = r->meta.digest;
     engine_destroy(e);
     return RESTORE_OK;

@@ -39,13 +39,17 @@ struct restore_config {
     uint64_t id;                /* of this node */
     const char *const *members; /* "ID=RAFT/NODE", all voters; one of them has id */
     size_t members_count;
-    uint64_t
-        first_index; /* of the new cluster; 0: restore_first_index, which is the lowest possible */
+    /* Where the new log begins: at first_index, or index_gap entries after the snapshot. If both are 0, the gap follows from
+     * now_ms, which only the member with the lowest id may ask for. The others get its gap and not its index, so that a member
+     * with a different snapshot has a different log, and is found out. */
+    uint64_t first_index, index_gap;
+    int64_t now_ms; /* wall clock */
 };
 
 struct restore_report {
     struct snapshot_header header;
     uint64_t first_index; /* the new cluster's first entry */
+    uint64_t index_gap;   /* the entries that were skipped before it */
     uint64_t digest;      /* of the restored state: equal on every member */
 };
 
@@ -59,6 +63,11 @@ enum restore_result {
 
 /* The lowest first log index of a cluster that is restored from this snapshot. 0: its position cannot be decoded. */
 uint64_t restore_first_index(const struct snapshot_header *header);
+
+/* How many log indexes a restore skips. The same backup may have been restored before, by a cluster of which nothing is left.
+ * The time since the backup therefore counts too, faster than any log grows. It wraps around, so that it also works for an old
+ * backup and with a wrong clock. */
+uint64_t restore_choose_gap(int64_t backup_ms, int64_t now_ms);
 
 /* The voters of the cluster that the snapshot was taken from. Returns their number, or 0 if they cannot be decoded. */
 size_t restore_read_voters(const struct snapshot_header *header,

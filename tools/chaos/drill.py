@@ -160,9 +160,12 @@ class Drill(Conductor):
             self.ctl("backup", "restore", self.archive, self.snapshot, *self.database)
         stand.id = str(uuid.uuid4())
         members = [word for node in stand.nodes for word in ("--member", node.member())]
+        gap: list[object] = []
         for node in stand.nodes:
-            self.ctl("snapshot", "restore", self.snapshot, "--data-dir", node.dir, "--id", node.id, "--cluster-id", stand.id,
-                     *members)
+            restored = self.ctl("snapshot", "restore", self.snapshot, "--data-dir", node.dir, "--id", node.id,
+                                "--cluster-id", stand.id, *members, *gap)
+            if "index_gap" in restored:  # Release 0.7.0 has none.
+                gap = ["--index-gap", restored["index_gap"]]
             node.start()
         stand.wait_ready()
         self.wait_for_buyers("ON_HOLD", "OK")

@@ -216,8 +216,12 @@ class Cluster(Holdfastctl):
     def restore(self, snapshot):
         """Fills the data directory of every node from the snapshot, for a cluster with this id. It starts nothing."""
         members = [word for node in self.nodes for word in ("--member", node.member())]
+        gap: list[object] = []
         for node in self.nodes:
-            self.ctl("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", node.id, "--cluster-id", self.id, *members)
+            restored = self.ctl_json("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", node.id,
+                                     "--cluster-id", self.id, *members, *gap)
+            if "index_gap" in restored:  # Release 0.7.0 has none.
+                gap = ["--index-gap", restored["index_gap"]]
 
     def raise_format(self, to=10):
         """Puts a data format in force that is not released yet, and restarts nothing."""

@@ -4,6 +4,7 @@
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/credential.h"
+#include "proto/recovery/restore_key.h"
 #include "server/group/beginning.h"
 
 static bool propose_reason(struct group *g, enum hold_reason reason)
@@ -39,6 +40,26 @@ static bool is_warehouse_count(const struct command *c)
            credential_kind_of(c->author.credential.ptr) == CREDENTIAL_WAREHOUSE;
 }
 
+static bool has_unapplied_losses(const struct group *g)
+{
+    if (engine_hold(g->engine) != HOLD_REASON_RESTORE || !persist_driver_configured(g->persist)) {
+        return false; /* Without PostgreSQL, there is no list. */
+    }
+    char key[KEY_SIZE_MAX + 1];
+    struct reply reply;
+    restore_key_write_applied(key, engine_cluster_id(g->engine));
+    return !engine_get_answer(g->engine, STR_LITERAL(RESTORE_KEY_SCOPE), str_from(key), &reply);
+}
+
+/* A count or a restock can add units that the list of losses would add again. A key with the prefix of a restore belongs to the
+ * list itself, or says that no further row will be applied. */
+static bool precedes_losses(const struct group *g, const struct command *c)
+{
+    bool finds_units = c->kind == COMMAND_STOCK_COUNT ||
+                       (c->kind == COMMAND_ORDER_REFUND && c->order_refund.restock);
+    return finds_units && !restore_key_has_prefix(c) && has_unapplied_losses(g);
+}
+
 bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
 {
     if (!hold_is_on(g)) {
@@ -53,7 +74,7 @@ bool hold_admits(const struct group *g, const struct command *c, bool by_staff)
                     c->kind == COMMAND_LINE_ENTER;
     /* A lease could not expire. */
     return by_staff && !reserves && c->kind != COMMAND_LEASE_ACQUIRE && !releases_parcel(c) &&
-           !is_warehouse_count(c);
+           !is_warehouse_count(c) && !precedes_losses(g, c);
 }
 
 int64_t hold_stamp_ms(const struct group *g, int64_t now_ms)

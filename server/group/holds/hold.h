@@ -6,7 +6,7 @@
  *
  *     commands   only those of staff are accepted, and none that reserves a unit, except an exchange that repeats a lost one
  *     shipments  only those that record a parcel which has already left: imported ones, and repetitions of lost ones
- *     counts     none by the warehouse
+ *     counts     none by the warehouse; after a restore, those of other staff and restocks only once the losses are applied
  *     time       batches carry the time at which the hold began
  *
  * A leader also keeps a hold of its own after a start of the whole cluster, until it has compared the histories. The state never

@@ -135,15 +135,19 @@ bool attempt_look(struct attempt *a, PGconn *conn, const char *const *keys,
                   char *trouble, size_t size)
 {
     /* Somebody may have the server end sessions that rest, or transactions that last: those of a node between two
-     * sales, of an audit. Ours are kept, but a pooler's session is others', too. */
-    char sql[512];
+     * sales, of an audit. Ours are kept, but a pooler's session is others', too.
+     * Keepalives let the server end the session of a lost host, which would otherwise look like a running node for hours. */
+    char sql[1024];
     snprintf(sql, sizeof sql,
              "SELECT pg_catalog.pg_backend_pid(), pg_catalog.pg_is_in_recovery(),"
              " pg_catalog.current_setting('transaction_read_only'),"
              " (SELECT count(pg_catalog.set_config(name, '0', false)) FROM pg_catalog.pg_settings"
              " WHERE name IN ('idle_session_timeout', 'transaction_timeout')"
-             " AND setting <> '0' AND pg_catalog.pg_backend_pid() = %d)",
-             PQbackendPID(conn));
+             " AND setting <> '0' AND pg_catalog.pg_backend_pid() = %d),"
+             " (SELECT count(pg_catalog.set_config('tcp_keepalives_' || name, value, false))"
+             " FROM (VALUES ('idle', '5'), ('interval', '3'), ('count', '3')) k (name, value)"
+             " WHERE pg_catalog.pg_backend_pid() = %d)",
+             PQbackendPID(conn), PQbackendPID(conn));
     PGresult *r = query(a, conn, sql, clock_monotonic_ms() + timeout_ms);
     if (r == NULL) {
         take_trouble(conn, trouble, size);

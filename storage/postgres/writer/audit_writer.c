@@ -94,14 +94,15 @@ static void try_again(struct audit_writer *w, uint64_t now_ms)
     audit_writer_rest(w);
 }
 
-/* The database lacks the table, or belongs to nobody yet, or to another cluster. */
+/* The database lacks the table, or belongs to nobody yet, or to another cluster. The connection is closed, because
+ * `persist adopt` would take a lasting one for that of the old cluster. */
 static void look_again(struct audit_writer *w, uint64_t at_ms)
 {
     (void)str_copy(
         w->error, sizeof w->error,
         STR_LITERAL(
             "the database lacks the table holdfast.audit_log, or does not belong to this cluster"));
-    w->step = STEP_ASK;
+    audit_writer_rest(w);
     w->not_before_ms = at_ms;
 }
 

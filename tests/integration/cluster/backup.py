@@ -148,14 +148,18 @@ def restore(old, new, path, report):
     disk = new.path("disk")
     os.makedirs(os.path.join(disk, "lost+found"))
     os.symlink(disk, new.node(2).dir)
-    reports = []
+    new.ctl_json(*restore_arguments(path, new.node(2).dir, 2, new.id, new.nodes), status=USAGE, says="restore node 1 first")
+    earlier = new.ctl_json(*restore_arguments(path, new.path("earlier"), 1, str(uuid.uuid4()), new.nodes))
+    reports, gap = [], []
     for node in new.nodes:
-        restored = new.ctl_json(*restore_arguments(path, node.dir, node.id, new.id, new.nodes),
+        restored = new.ctl_json(*restore_arguments(path, node.dir, node.id, new.id, new.nodes), *gap,
                                 says=("are valid again", "credential revoke"))
         assert restored["from_digest"] == report["digest"] and restored["from_cluster_id"] == old.id, restored
         assert restored["first_index"] > report["index"] + 2**32, restored
         reports.append((restored["digest"], restored["first_index"]))
+        gap = ["--index-gap", restored["index_gap"]]
     assert len(set(reports)) == 1, reports
+    assert reports[0][1] > earlier["first_index"], "a second restore begins above the first one's order IDs"
     new.ctl_json(*restore_arguments(path, new.node(1).dir, 1, new.id, new.nodes), status=REFUSED, says="not an empty directory")
     for wrong in (("--id", "9"), ("--cluster-id", "nonsense"), ("--member", "1=here/there")):
         arguments = restore_arguments(path, new.path("wrong"), 1, new.id, new.nodes)
@@ -168,9 +172,11 @@ def restore(old, new, path, report):
 def mixed(build, old, saved):
     """One member is restored from a newer backup than the others: it says so and stops, and the others fill it."""
     with nodes(build, gateway=True) as new:
+        gap = []
         for node in new.nodes:
             path = saved[-1 if node.id == 1 else 0][0]
-            new.ctl_json(*restore_arguments(path, node.dir, node.id, new.id, new.nodes))
+            restored = new.ctl_json(*restore_arguments(path, node.dir, node.id, new.id, new.nodes), *gap)
+            gap = ["--index-gap", restored["index_gap"]]
         others = [new.node(2).start(), new.node(3).start()]
         new.start_gateway()
         new.wait_ready(others)
@@ -308,10 +314,8 @@ def take_over(build, database):
         database.sql("INSERT INTO holdfast.undelivered (sink, shard, sequence, aggregateid, state) SELECT 'sink', "
                      "shard, sequence, aggregateid, 'dead' FROM holdfast.outbox WHERE sequence = 1 OR sequence = "
                      "(SELECT max(sequence) FROM holdfast.outbox)")
-        leaderless = old.node(1)
-        leaderless.kill()  # the disaster
         node = new.node(1)
-        restored = new.ctl_json(*restore_arguments(path, node.dir, 1, new.id, new.nodes))
+        new.ctl_json(*restore_arguments(path, node.dir, 1, new.id, new.nodes))
         check_page_command(new, database.url)
         new.start_all()
         # The old rows are not mixed with the new ones before somebody says so.
@@ -326,19 +330,20 @@ def take_over(build, database):
         # With another id, such as one that was generated again, no cluster would own the database.
         new.ctl_json(*arguments[:4], "8d4e2a0b-97c5-4f0e-b6ff-0c7e5a1d9b43", *arguments[5:], "--yes", status=REFUSED,
                      says=f"try: --cluster-id {new.id}")
-        # Nobody can tell while the new cluster does not answer: it is said what to compare.
-        alone = [*arguments, "--endpoints", leaderless.address, "--timeout", "1s"]
-        new.ctl_json(*alone, status=USAGE, says=f"compare INDEX {restored['index']} with")
+        # The old cluster would keep selling without its database.
+        new.ctl_json(*arguments, "--yes", "--timeout", "1s", status=REFUSED, says=f"cluster {old.id} is still running")
+        new.ctl_json(*arguments, "--dry-run", says="the adoption would be refused")
+        leaderless = old.node(1)
+        leaderless.kill()  # the disaster, a moment after the last write
+        # Nobody can tell which file was restored while the new cluster does not answer.
+        new.ctl_json(*arguments, "--endpoints", leaderless.address, "--timeout", "1s", "--yes", status=REFUSED,
+                     says="start the restored nodes")
         assert "was restored" not in new.ctl(*arguments, "--dry-run", "-o", "json").stderr
         dry = new.ctl_json(*arguments, "--dry-run")
         assert (dry["orders"], dry["changed_orders"], dry["payments"], dry["eligibilities"], dry["adopted"]) == \
             (7, 3, 3, 2, False), dry
         assert dry["from_cluster_id"] == old.id, dry
-        new.ctl_json(*arguments, status=USAGE,
-                     says=(f"cluster {old.id} seems to be running: it wrote", f"cluster {old.id} will never be able to write"))  # not confirmed
-        database.sql("UPDATE holdfast.watermark SET updated_at = updated_at - interval '1 hour'")
-        said = new.ctl(*arguments, "--dry-run", "-o", "json").stderr
-        assert "seems to be running" not in said, said
+        new.ctl_json(*arguments, status=USAGE, says=f"cluster {old.id} will never be able to write")  # not confirmed
         assert database.sql("SELECT count(*) FROM holdfast.set_aside") == "0"
         # A backup of yet another cluster, and one that is younger than the database, are refused.
         with_other_id = arguments[:4] + [old.id] + arguments[5:]
@@ -347,8 +352,9 @@ def take_over(build, database):
         if report_acked(old, path):
             new.ctl_json(*arguments, "--yes", status=REFUSED, says="lack events")
         database.sql("UPDATE holdfast.watermark SET sequence = sequence + 1000")
-        # Without the cluster the command changes only the database, whose rows can then be compared.
-        done = new.ctl_json(*alone, "--yes", says="cluster resume")
+        # A viewer cannot settle the losses, so the command changes only the database, whose rows can then be compared.
+        done = new.ctl_json(*arguments, "--yes", "--cluster-key-file", new.link_keys.credential("viewer/eve"),
+                            says="cluster resume")
         assert done == {**dry, "adopted": True, "selling": False, "losses": []}, (done, dry)
         assert database.sql("SELECT count(*) FROM holdfast.set_aside WHERE kind = 'order'") == "7"
         new.ctl_json(*arguments, "--yes", status=REFUSED,

@@ -70,9 +70,8 @@ class Applied(restore_losses.Losses):
         self.wait_persisted()
         self.restore()
         # This credential adopts the database but cannot settle, so the refund's payment is still missing.
-        weak = self.cluster.link_keys.credential("support/sam")
         self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres,
-                         "--cluster-key-file", weak, status=None)
+                         "--cluster-key-file", self.cluster.link_keys.credential("viewer/eve"), says="not settled")
         losses = self.cluster.ctl_json("cluster", "resume", "--dry-run", *self.postgres, says="cluster apply-losses")
         rows = {row["change"]: row for row in losses}
         refund, sale = rows["order.refund"], rows["sale.put"]
@@ -87,6 +86,7 @@ class Applied(restore_losses.Losses):
                          [("order.refund", "pending"), ("payment.unapplied", "manual"), ("sale.put", "pending")])
         self.assertFalse(self.journal.exists())
         self.refuses(losses, says=f"will run: order refund {order}")  # it is not confirmed
+        weak = self.cluster.link_keys.credential("support/sam")
         self.refuses(losses, "--yes", credential=weak, status=REFUSED, says="admin credential")
         self.refuses(losses, "--yes", "--release", order, says="no row")
         self.refuses(losses, "--yes", "--deferred", sale["key"], says="no row")

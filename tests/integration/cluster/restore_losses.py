@@ -206,7 +206,14 @@ class Losses(unittest.TestCase):
         old.ctl("snapshot", "save", newer)
         self.restore()
         dump = self.database.dump(self.database.url)
-        old.ctl("persist", "adopt", newer, "--cluster-id", self.cluster.id, "--yes", "--timeout", "2s", *self.postgres)
+        adopt = ("persist", "adopt", newer, "--cluster-id", self.cluster.id, "--yes", *self.postgres)
+        self.cluster.ctl(*adopt, status=REFUSED, says="restored from an older backup")
+        attempt = Cluster(BUILD, nodes=1, gateway=False)  # An abandoned restore with the same ID vouches for the other file.
+        self.addCleanup(attempt.close)
+        attempt.id = self.cluster.id
+        attempt.restore(newer)
+        attempt.start_all()
+        attempt.ctl(*adopt)
         self.cluster.wait("the comparison", lambda: "another history" in self.cluster.ctl("status", status=None).stderr)
         self.cluster.ctl("cluster", "resume", "--yes", *self.postgres, status=REFUSED, says="another history")
         self.database.sql("DROP SCHEMA holdfast CASCADE")
@@ -1510,17 +1517,15 @@ class Losses(unittest.TestCase):
         self.resume()
         self.assertEqual(self.sellable(), 2)
 
-    def test_adoption_without_the_cluster_is_finished_by_resume(self):
+    def test_an_unsettled_adoption_is_finished_by_resume(self):
         self.cluster.shop("S", "A", units=3)
         self.save()
         self.order("lost")
         self.wait_persisted()
         self.restore()
-        self.cluster.node(1).kill()
-        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", "--timeout", "1s",
-                         *self.postgres, says="not settled")
-        self.cluster.node(1).start()
-        self.cluster.wait_ready()
+        self.cluster.ctl("persist", "adopt", self.backup, "--cluster-id", self.cluster.id, "--yes", *self.postgres,
+                         "--cluster-key-file", self.cluster.link_keys.credential("viewer/eve"), says="not settled")
+        self.cluster.ctl("sku", "count", "A", 3, "--yes", status=REFUSED, says="apply-losses")
         # This backup is of a cluster on hold. After a second disaster, the first one's losses are still found.
         self.cluster.ctl_json("snapshot", "save", self.backup, "--force")
         self.restore()

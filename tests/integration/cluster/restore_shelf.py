@@ -58,7 +58,7 @@ def run_in_shell(shop: Shop, losses: Rows) -> None:
 
 
 def check_the_warehouse_waits(shop: Shop, unknown: str, repeated: str) -> None:
-    """Both orders have shipped units. The cluster knows that only of the second."""
+    """Even after the list is applied. The second order has shipped all of its units."""
     def post(path: str, who: str = "warehouse", **body: object) -> Any:
         return shop.cluster.stage.call("POST", path, body, who=who, listener="admin", key=str(uuid.uuid4())).json
 
@@ -72,6 +72,18 @@ def check_the_warehouse_waits(shop: Shop, unknown: str, repeated: str) -> None:
     assert "ON_HOLD" in json.dumps(batch), batch
     credential = "--cluster-key-file", shop.cluster.link_keys.credential("warehouse/tom")
     shop.cluster.ctl("sku", "count", "mug", "--on-hand", 11, "--yes", *credential, status=REFUSED, says="has not resumed")
+
+
+def check_staff_wait(shop: Shop, refunded: str) -> None:
+    """The list has a delivery, and a restock of this order."""
+    before = read_shelves(shop)
+    shop.cluster.ctl("sku", "count", "mug", "--on-hand", 11, "--yes", status=REFUSED, says="apply-losses")
+    shop.cluster.ctl("order", "refund", refunded, "--line", "mug=1", "--restock", status=REFUSED, says="apply-losses")
+    count = {"on_hand": 11, "stock_version": shop.ctl("sku", "get", "mug")["stock_version"]}
+    for path, body in ("/v1/skus/mug/count", count), (f"/v1/orders/{refunded}/refund", {"restock": True}):
+        answer = shop.cluster.stage.call("POST", path, body, who="admin", listener="admin", key=str(uuid.uuid4()))
+        assert answer.code == "ON_HOLD", answer.body
+    assert read_shelves(shop) == before
 
 
 def check_restored_orders(uses_shell: bool) -> None:
@@ -108,15 +120,18 @@ def check_restored_orders(uses_shell: bool) -> None:
 
         losses = restore(shop)
         shop.cluster.ctl("order", "ship", late, "--idempotency-key", "restore-again", status=REFUSED, says="SHIPMENT_TOO_LARGE")
-        check_the_warehouse_waits(shop, returned, late)
+        check_staff_wait(shop, mixed)
         manual = [row["id"] for row in losses if row["kind"] == "shipment" and row["action"] == "manual"]
         assert manual == [returned, disputed, new], losses
         assert not [row for row in losses if row["change"] == "order.exchanges_closed"], losses
         if uses_shell:
             run_in_shell(shop, losses)
+            shop.ctl("sku", "count", "mug", "--on-hand", 11, "--idempotency-key", "restore-count-mug")
         else:
             assert "blocked" in results(shop.apply([row for row in losses if row["kind"] != "refund"], "--dry-run"))
             assert set(results(shop.apply(losses))) <= {"applied", "manual"}
+            shop.ctl("sku", "count", "mug", "--on-hand", 11)
+        check_the_warehouse_waits(shop, returned, late)
         assert [shipped_units(shop, order) for order in orders] == shipped
         finish(shop, shelves)
 
@@ -221,13 +236,16 @@ def test_a_lost_count_has_found_written_off_units() -> None:
 
 
 def sell_and_prune(shop: Shop) -> None:
+    """Prunes an unshipped order as release 0.7.0 did, even after an import. For that, it hides the shipments."""
     shop.sell(hat=2, cap=1)
     shop.wait_for_empty_memory()
     shop.server.sql("""UPDATE holdfast.orders
                            SET created_at = created_at - interval '11 y', changed_at = changed_at - interval '11 y';
                        UPDATE holdfast.outbox SET created_at = created_at - interval '100 days'""", shop.url)
     shop.ctl("outbox", "prune", "--older-than", "90d", "--yes", *shop.postgres)
+    shop.server.sql("CREATE TABLE hidden AS TABLE holdfast.shipments; DELETE FROM holdfast.shipments", shop.url)
     assert shop.ctl("order", "prune", "--older-than", "10y", "--yes", *shop.postgres)["orders"] == 1
+    shop.server.sql("INSERT INTO holdfast.shipments TABLE hidden; DROP TABLE hidden", shop.url)
 
 
 def import_shipments(shop: Shop, before: str = "now") -> None:

@@ -245,7 +245,7 @@ class Snapshots(Case):
         self.assertEqual({(os.lstat(m).st_uid, os.lstat(m).st_gid) for m in made}, {(owner.st_uid, owner.st_gid)})
         adopt = ["persist", "adopt", path]
         e(USAGE, *adopt, says="--cluster-id")
-        e(USAGE, *adopt, *new, says="--confirm")
+        e(REFUSED, *adopt, *new, "--yes", says="start the restored nodes")
         e(USAGE, *adopt, "--cluster-id", "mine", "--dry-run", says="nothing was changed")
         e(REFUSED, *adopt, "--cluster-id", saved["cluster_id"], "--dry-run", says="has it already")
         e(OK, *adopt, *new, "--dry-run")

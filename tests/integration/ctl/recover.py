@@ -579,6 +579,33 @@ def test_without_a_database(shop):
         assert host.available() == UNITS - 3
 
 
+def test_later_changes_are_listed_or_stop_the_recovery(shop):
+    """The database is lost too. The backup has two orders after the chosen state, and a third one beyond a gap."""
+    host = shop.set_up()
+    export = host.export("export")
+    with host.running():
+        host.copy_backup("first")
+        host.open_sale()
+        chosen = host.ctl_json("endpoint", "status")[0]["commit_index"]
+        host.sell(2)
+        backup = host.copy_backup("copy")
+        host.sell(1)
+        beyond = host.ctl_json("snapshot", "save", "beyond")["index"]
+    folder = backup / host.option("cluster-id")
+    host.replace(export)
+    shop.lose_database()
+    host.ctl("backup", "restore", backup, "chosen", "--index", chosen)
+    psql(shop.url, "ALTER TABLE holdfast.orders ADD CONSTRAINT failing CHECK (false)")
+    host.recover(backup, "--index", chosen, status=FAILURE, says="the list of losses would miss them")
+    assert psql(shop.url, "SELECT cluster_id FROM holdfast.cluster") == folder.name
+    psql(shop.url, "ALTER TABLE holdfast.orders DROP CONSTRAINT failing")
+    shutil.move("beyond", folder / f"snapshot-{beyond:020}.snapshot")
+    host.recover(backup, "--index", chosen, says="log cannot be read beyond")
+    with host.running():
+        host.resume()
+        assert host.available() == UNITS - 2
+
+
 def test_carts_return_from_the_log(shop):
     """The database is lost too, and its dump is older than the catalogue."""
     host = shop.set_up()

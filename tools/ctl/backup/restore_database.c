@@ -164,10 +164,7 @@ static bool is_behind(const struct replay_database *database, const struct resto
 static enum ctl_exit refuse_if_in_use(const struct ctl_servers *s)
 {
     for (size_t i = 0; i < s->known.count; i++) {
-        if (postgres_value(s->connections[i],
-                           "SELECT FROM pg_stat_activity WHERE datname = current_database()"
-                           " AND application_name = 'holdfast persister'",
-                           NULL, NULL, 0) > 0) {
+        if (postgres_value(s->connections[i], "SELECT" POSTGRES_FROM_WRITERS, NULL, NULL, 0) > 0) {
             ctl_say("a node is connected to the database on the server '%s'; nothing was written "
                     "to it",
                     s->known.items[i].name);

@@ -1,6 +1,7 @@
 /* Rows of the command table for the cluster, its nodes and their data.
  * See table.h. In the order in which help and docs list them. */
 #include "proto/record/order_id.h"
+#include "server/start/restore.h"
 #include "tools/ctl/core/commands.h"
 
 /* A row of a table in a macro would be taken for a block of statements. */
@@ -325,9 +326,9 @@ static const struct ctl_command rows[] = {
      "directory with the same --id, --member and --cluster-id values.\n"
      "\n"
      "The cluster id must be new. This prevents the restored cluster from connecting to the\n"
-     "old cluster or accepting its rows in PostgreSQL. The log index is advanced by 2^32, so\n"
-     "that no order id is used twice. If a cluster has already been restored from this backup or\n"
-     "a later one, also pass a --first-index that is 2^32 above the last index of that cluster.\n"
+     "old cluster or accepting its rows in PostgreSQL. The log index advances with the age of\n"
+     "the snapshot, so that no order id is used twice, even if you restore it again. Restore the\n"
+     "member with the lowest id first, and pass its INDEX GAP to the others as --index-gap.\n"
      "'recover' does all this for you.\n"
      "\n"
      "Existing data is never overwritten. If you run the command as root, the files are\n"
@@ -347,7 +348,9 @@ static const struct ctl_command rows[] = {
         .flags = CTL_REQUIRED | CTL_REPEATED, .repeats_max = 9},
        {"cluster-id", CTL_TEXT, "UUID", "id of the new cluster; the same for all members",
         .flags = CTL_REQUIRED},
-       {"first-index", CTL_U64, "INDEX", "first log index of the new cluster; the same for all members",
+       {"index-gap", CTL_U64, "N", "number of log indexes to skip, as printed for the first member",
+        .min = RESTORE_INDEX_GAP, .max = ORDER_ID_INDEX_MAX},
+       {"first-index", CTL_U64, "INDEX", "first log index of the new cluster, instead of a gap; the same for all members",
         .min = 1, .max = ORDER_ID_INDEX_MAX}),
      .role = CTL_LOCAL, .run = snapshot_restore},
 };

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/cluster/snapshot_download.h"
@@ -140,7 +141,9 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
                                     .id = ctl_value(ctl, "id")->u64,
                                     .members = members->items,
                                     .members_count = members->items_count,
-                                    .first_index = ctl_value(ctl, "first-index")->u64};
+                                    .first_index = ctl_value(ctl, "first-index")->u64,
+                                    .index_gap = ctl_value(ctl, "index-gap")->u64,
+                                    .now_ms = clock_wall_ms()};
     struct restore_report report;
     char error[SNAPSHOT_ERROR_SIZE];
     enum restore_result result = restore_run(&config, &report, error);
@@ -156,13 +159,17 @@ enum ctl_exit snapshot_restore(struct ctl *ctl)
     }
     ctl_print(ctl,
               "data_dir=DATA DIRECTORY, id=NODE, cluster_id=CLUSTER, from_cluster_id=FROM CLUSTER, "
-              "index=FROM INDEX, from_digest, first_index=FIRST NEW INDEX, digest",
-              json_pack("{s:o, s:I, s:s, s:o, s:I, s:o, s:I, s:o}", "data_dir",
+              "index=FROM INDEX, from_digest, first_index=FIRST NEW INDEX, digest, index_gap",
+              json_pack("{s:o, s:I, s:s, s:o, s:I, s:o, s:I, s:o, s:I}", "data_dir",
                         ctl_json_text(config.data_dir), "id", (json_int_t)config.id, "cluster_id",
                         config.cluster_id, "from_cluster_id", uuid(report.header.cluster_id),
                         "index", (json_int_t)report.header.index, "from_digest",
                         digest_text(report.header.digest), "first_index",
-                        (json_int_t)report.first_index, "digest", digest_text(report.digest)));
+                        (json_int_t)report.first_index, "digest", digest_text(report.digest),
+                        "index_gap", (json_int_t)report.index_gap));
+    if (config.first_index == 0 && config.index_gap == 0 && config.members_count > 1) {
+        ctl_say("restore the other members with --index-gap %" PRIu64, report.index_gap);
+    }
     ctl_say("the new cluster is on hold: it accepts no orders until 'persist adopt' or 'cluster "
             "resume' has settled its losses");
     ctl_say("credentials that were revoked after this backup was saved are valid again, until "

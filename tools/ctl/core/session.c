@@ -304,6 +304,26 @@ static enum ctl_exit refuse_shipment_on_hold(struct ctl *ctl, uint64_t order)
     return CTL_REFUSED;
 }
 
+/* Whether the hold after a restore refuses this command only until the list of losses is applied. */
+static bool waits_for_losses(struct ctl *ctl, const struct command *c)
+{
+    if (c->kind == COMMAND_STOCK_COUNT) {
+        return ctl_may(ctl, CREDENTIAL_MANAGER);
+    }
+    return c->kind == COMMAND_ORDER_REFUND && c->order_refund.restock;
+}
+
+static enum ctl_exit refuse_before_losses(struct ctl *ctl)
+{
+    ctl_print_problem(ctl, PROBLEM_ON_HOLD);
+    ctl_say("the cluster is on hold, and has not resumed selling: nothing was changed. After a "
+            "restore, the list of losses may add the same units");
+    ctl_hint("holdfastctl cluster apply-losses, then this command again");
+    ctl_hint("if you will apply no further row of that list: this command again, with an "
+             "--idempotency-key that begins with restore-");
+    return CTL_REFUSED;
+}
+
 /* Why a command got no reply. */
 enum ctl_exit ctl_explain_outcome(struct ctl *ctl, enum client_outcome outcome, struct str key)
 {
@@ -432,6 +452,9 @@ enum ctl_exit ctl_submit_quietly(struct ctl *ctl, struct command *command, struc
     }
     if (outcome == CLIENT_ON_HOLD && command->kind == COMMAND_ORDER_SHIP) {
         return refuse_shipment_on_hold(ctl, command->order_ship.order);
+    }
+    if (outcome == CLIENT_ON_HOLD && takes_key && waits_for_losses(ctl, command)) {
+        return refuse_before_losses(ctl);
     }
     if (outcome != CLIENT_OK) {
         return ctl_explain_outcome(ctl, outcome, takes_key ? command->key : (struct str){"", 0});

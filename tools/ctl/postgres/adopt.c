@@ -3,13 +3,14 @@
  *
  * The work is holdfast.adopt's (storage/postgres/schema/functions/adopt.sql), in one transaction on each PostgreSQL
  * server: either the databases are the restored cluster's and exactly at the snapshot, or nothing happened. Here the
- * snapshot is proved and asked where that is. Whoever takes the database from a cluster that still
- * runs is warned: that cluster cannot get it back. A database is refused that lacks orders which the
+ * snapshot is proved and asked where that is. The command refuses while the old cluster is connected, because that
+ * cluster would keep selling and could not get the database back. A database is refused that lacks orders which the
  * snapshot has in memory: holdfastctl order prune has deleted them since.
  *
  * It must be the snapshot that the new cluster was restored from. A newer one, and the cluster's next events
  * would count as written; an older one, and the database would lack events that the cluster has let go of. So
- * the new cluster's leader is asked where its log begins and which events it knows to be in PostgreSQL.
+ * the new cluster's leader is asked where its log begins and which events it knows to be in PostgreSQL. Without its answer,
+ * only a dry run continues.
  *
  * What was set aside is then settled: tools/ctl/restore/. */
 #include "tools/ctl/postgres/adopt.h"
@@ -20,6 +21,7 @@
 #include <strings.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "server/start/restore.h"
 #include "storage/checkpoint/snapshot.h"
 #include "tools/ctl/core/ctl.h"
@@ -28,31 +30,58 @@
 #include "tools/ctl/postgres/servers.h"
 #include "tools/ctl/restore/resume.h"
 
-#define ACTIVE_S 300 /* a cluster that wrote within this time seems to be running */
+/* ---- does the old cluster still run ---- */
 
-/* Says so when the snapshot's cluster wrote to the database a moment ago. */
-static enum ctl_exit warn_if_active(struct ctl *ctl, struct ctl_servers *s, const char *from)
+constexpr uint64_t POLL_MS = 100;
+constexpr uint64_t DRY_WAIT_MS = 500;
+
+/* Returns 1 and the host of a persister whose session outlasts the wait, 0 if there is none, or -1. The restored cluster
+ * connects too, but is refused and leaves at once. */
+static int find_writer(PGconn *c, uint64_t wait_ms, char *host, size_t size)
 {
-    const struct postgres_statement statement = {
-        .sql = "SELECT extract(epoch FROM clock_timestamp() - max(w.updated_at))::bigint AS age_s "
-               "FROM holdfast.watermark w, holdfast.cluster c "
-               "WHERE c.cluster_id = $1::uuid AND w.sequence > 0 HAVING count(*) > 0",
-        .values = &from,
-        .count = 1};
-    json_t *records;
-    enum ctl_exit rv = servers_change(ctl, s, &statement, ctl->timeout_ms, true, &records);
-    if (rv != CTL_OK) {
-        return rv;
-    }
-    for (size_t i = 0; i < json_array_size(records); i++) {
-        const json_t *age = json_object_get(json_array_get(json_array_get(records, i), 0), "age_s");
-        if (age != NULL && json_integer_value(age) < ACTIVE_S) {
-            ctl_say("warning: cluster %s seems to be running: it wrote to this database %lld s ago",
-                    from, (long long)json_integer_value(age));
+    char sessions[1024];
+    uint64_t deadline_ms = clock_monotonic_ms() + wait_ms;
+    int found = postgres_value(c, "SELECT ARRAY(SELECT pid" POSTGRES_FROM_WRITERS " LIMIT 64)",
+                               nullptr, sessions, sizeof sessions);
+    while (found > 0) {
+        found =
+            postgres_value(c,
+                           "SELECT coalesce(host(client_addr), 'this host')" POSTGRES_FROM_WRITERS
+                           " AND pid = ANY ($1::integer[]) LIMIT 1",
+                           sessions, host, size);
+        if (found <= 0 || clock_monotonic_ms() >= deadline_ms) {
             break;
         }
+        clock_sleep_ms(POLL_MS);
     }
-    json_decref(records);
+    return found;
+}
+
+/* A dry run changes nothing, so it may try a backup while the shop sells. */
+static enum ctl_exit check_old_cluster(struct ctl *ctl, const struct ctl_servers *s,
+                                       const char *from, bool dry)
+{
+    char owner[CTL_CLUSTER_SIZE], host[64];
+    for (size_t i = 0; i < s->known.count; i++) {
+        PGconn *c = s->connections[i];
+        servers_read_cluster(c, owner);
+        if (strcmp(owner, from) != 0) {
+            continue; /* holdfast.adopt refuses it */
+        }
+        int found = find_writer(c, dry ? DRY_WAIT_MS : ctl->timeout_ms, host, sizeof host);
+        if (found < 0) {
+            ctl_say("cannot tell whether cluster %s still runs: %s", from, postgres_error(c));
+            return CTL_FAILURE;
+        }
+        if (found > 0) {
+            ctl_say(
+                "cluster %s is still running: its node on %s is connected to the database, so %s",
+                from, host, dry ? "the adoption would be refused" : "nothing was changed");
+            ctl_hint("stop that node permanently. If its host has only just failed, try again in "
+                     "a minute");
+            return dry ? CTL_OK : CTL_REFUSED;
+        }
+    }
     return CTL_OK;
 }
 
@@ -84,8 +113,9 @@ static enum origin compare_events(const Holdfast__PersistStatusResult *s,
 
 /* Where the log of the new cluster's leader begins. It may have dropped its beginning since, so a later one
  * says nothing. 0: no leader of that cluster answers. `held` gets the id of another cluster that answers
- * instead and is on hold. */
-static uint64_t read_first_index(struct ctl *ctl, char held[static CTL_CLUSTER_SIZE])
+ * instead and is on hold. *hold_ms: the time of the new cluster's backup, or 0 after the hold. */
+static uint64_t read_first_index(struct ctl *ctl, char held[static CTL_CLUSTER_SIZE],
+                                 int64_t *hold_ms)
 {
     Holdfast__Response *response;
     const char *wrong;
@@ -102,6 +132,7 @@ static uint64_t read_first_index(struct ctl *ctl, char held[static CTL_CLUSTER_S
     }
     if (strcasecmp(id, ctl_text(ctl, "cluster-id")) == 0) {
         first = s->first_index;
+        *hold_ms = s->on_hold_since_ms;
     } else if (s->on_hold_since_ms != 0) {
         memcpy(held, id, sizeof id);
     }
@@ -115,12 +146,16 @@ static enum origin find_origin(struct ctl *ctl, const struct snapshot_header *h,
 {
     Holdfast__Response *response;
     const char *wrong;
-    uint64_t first = read_first_index(ctl, held);
+    int64_t hold_ms = 0;
+    uint64_t first = read_first_index(ctl, held, &hold_ms);
     if (held[0] != '\0') {
         return ORIGIN_OTHER_ID;
     }
-    if (first == 0 || first < restore_first_index(h)) {
-        return first == 0 ? ORIGIN_UNKNOWN : ORIGIN_OLDER;
+    if (first == 0) {
+        return ORIGIN_UNKNOWN;
+    }
+    if (first < restore_first_index(h) || (hold_ms != 0 && hold_ms < h->time_ms)) {
+        return ORIGIN_OLDER;
     }
     enum origin origin = ORIGIN_UNKNOWN;
     if (ctl_ask_quietly(ctl, ASK(PERSIST_STATUS, NULL, CLIENT_TARGET_LEADER), &response, &wrong) ==
@@ -132,10 +167,9 @@ static enum origin find_origin(struct ctl *ctl, const struct snapshot_header *h,
     return origin;
 }
 
-/* Refuses the snapshot when the new cluster says that it was restored from another one. When it says nothing, it
- * is told before the confirmation what to compare. */
+/* Refuses the snapshot unless the new cluster confirms that it was restored from it. */
 static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header *h,
-                                  const struct snapshot_contents *contents)
+                                  const struct snapshot_contents *contents, bool dry)
 {
     const char *to = ctl_text(ctl, "cluster-id");
     char from[CTL_CLUSTER_SIZE], held[CTL_CLUSTER_SIZE] = "";
@@ -159,10 +193,11 @@ static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header 
         return CTL_REFUSED;
     }
     if (origin == ORIGIN_UNKNOWN) {
-        ctl_say("warning: no leader of cluster %s responds, so it is unknown whether the cluster "
-                "was restored from this file. Adopting with the wrong backup loses orders: compare "
-                "INDEX %" PRIu64 " with the FROM INDEX that snapshot restore printed",
-                to, h->index);
+        ctl_say("no leader of cluster %s responds, so it is unknown whether the cluster was "
+                "restored from this file, and %s",
+                to, dry ? "the adoption would be refused" : "nothing was changed");
+        ctl_hint("start the restored nodes, and pass their --endpoints and an admin credential");
+        return dry ? CTL_OK : CTL_REFUSED;
     }
     return CTL_OK;
 }
@@ -459,15 +494,17 @@ enum ctl_exit persist_adopt(struct ctl *ctl)
         return rv;
     }
     rv = check_not_adopted(ctl, &s, from);
-    rv = rv == CTL_OK ? warn_if_active(ctl, &s, from) : rv;
     struct engine *engine = NULL;
     if (rv == CTL_OK && snapshot_load(path, &header, &contents, &engine, error) < 0) {
         ctl_say("%s", error);
         rv = CTL_FAILURE;
     }
-    rv = rv == CTL_OK ? check_origin(ctl, &header, &contents) : rv;
     rv = rv == CTL_OK ? fit_history(ctl, &s, &header, engine) : rv;
+    rv = rv == CTL_OK ? check_origin(ctl, &header, &contents, dry) : rv;
+    rv = rv == CTL_OK ? check_old_cluster(ctl, &s, from, dry) : rv;
     rv = rv == CTL_OK && !dry ? confirm(ctl, from) : rv;
+    /* The question may have been open for hours. */
+    rv = rv == CTL_OK && !dry ? check_old_cluster(ctl, &s, from, dry) : rv;
     rv = rv == CTL_OK ? check_pruned_orders(ctl, &s, engine) : rv;
     bool is_behind = false;
     rv = rv == CTL_OK && !dry ? check_behind(ctl, &s, engine, &is_behind) : rv;

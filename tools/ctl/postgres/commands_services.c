@@ -54,11 +54,11 @@ static const struct ctl_command rows[] = {
      "because the last orders may have reached neither the backup nor PostgreSQL.\n"
      "\n"
      "FILE must be the snapshot from which the cluster was restored. The command verifies this\n"
-     "with the leader of the cluster at --endpoints.\n"
+     "with the leader of the cluster at --endpoints, which must be running.\n"
      "\n"
-     "Run this command only if the old cluster is permanently out of service, because it can\n"
-     "no longer write to the database afterwards. Use --dry-run to see how many rows are\n"
-     "affected.",
+     "The old cluster can no longer write to the database afterwards, so stop it permanently.\n"
+     "The command refuses if an old node stays connected to the database for --timeout. Use\n"
+     "--dry-run to see how many rows are affected.",
      "holdfastctl persist adopt shop.snapshot --cluster-id 3c7a8a4e-62c8-4c3f-9f3b-0f6f1f0f7a11 "
      "--postgres-url postgresql://holdfast@db1/shop --dry-run\n"
      "holdfastctl persist adopt shop.snapshot --cluster-id 3c7a8a4e-62c8-4c3f-9f3b-0f6f1f0f7a11 "

@@ -47,6 +47,14 @@ struct postgres_statement {
 /* Runs a statement that gives no rows. Prints nothing. */
 bool postgres_execute(PGconn *c, const char *sql);
 
+/* The end of a query for the sessions in which a leader writes events. The server ends those of a lost host after about 15 s.
+ * The sessions that copy the audit log and the lists of draws have the same name, but those of release 0.7.0 can outlast their
+ * host by hours. */
+#define POSTGRES_FROM_WRITERS                                                                      \
+    " FROM pg_stat_activity WHERE datname = current_database()"                                    \
+    " AND application_name = 'holdfast persister'"                                                 \
+    " AND coalesce(query, '') !~ 'holdfast[.](audit_log|draw_)'"
+
 /* The rows that a question gives, -1: it failed. value: of $1, NULL: there is none. to: the first column of the first row,
  * "" without one; may be NULL. */
 int postgres_value(PGconn *c, const char *sql, const char *value, char *to, size_t size);

@@ -5,13 +5,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "tools/ctl/postgres/adopt.h"
+#include "tools/ctl/postgres/history_split.h"
 #include "tools/ctl/recover/recover.h"
 
-/* The server ends the session of a lost host after about 15 s. */
-#define WRITERS_SQL                                                                                \
-    "SELECT coalesce(host(client_addr), 'this host') FROM pg_stat_activity"                        \
-    " WHERE datname = current_database() AND application_name = 'holdfast persister'"
+#define WRITERS_SQL "SELECT coalesce(host(client_addr), 'this host')" POSTGRES_FROM_WRITERS
 
 static bool find_servers(struct recovery *r, struct ctl_servers *servers)
 {
@@ -164,7 +163,7 @@ static bool record_strays(struct recovery *r)
     if (!connect_old_servers(r, &servers)) {
         return false;
     }
-    bool good = histories_record_strays(r, &servers);
+    bool good = histories_record_strays(r->abandoned, &servers);
     servers_release(&servers);
     return good;
 }
@@ -207,20 +206,83 @@ static bool adopt(struct recovery *r, bool dry)
     return good;
 }
 
-/* A database that lacks what the backup has after the chosen state could not list those orders, and their units would be sold
- * again. The dump is loaded first, because a later one may no longer have the events that the adoption needs. */
-static void add_later_changes(const struct recovery *r)
+/* The database cannot take the events of another history, so they are recorded as strays. */
+static bool record_other_history(struct recovery *r, const char *snapshot, bool *has_diverged)
+{
+    struct ctl_servers servers;
+    struct history_split split;
+    if (!connect_old_servers(r, &servers)) {
+        return false;
+    }
+    bool good = history_split_find_in_file(&r->session, &servers, snapshot, &split) == CTL_OK;
+    *has_diverged = good && split.has_diverged;
+    good = good && (!*has_diverged || histories_record_strays(snapshot, &servers));
+    servers_release(&servers);
+    return good;
+}
+
+/* Gives the database the backup's changes up to a log index, or all of them if that is 0. */
+static bool add_changes_through(struct recovery *r, uint64_t index)
 {
     char snapshot[sizeof r->work_dir + 16];
+    char option[40];
     snprintf(snapshot, sizeof snapshot, "%s/newest", r->work_dir);
-    json_t *result =
-        installation_run_ctl(HOST_WORDS("backup", "restore", "--", r->folder, snapshot));
-    if (result == NULL) {
-        ctl_say("warning: the recovery continues, but the list of losses may lack orders that the "
-                "backup has after the chosen state");
-    }
+    snprintf(option, sizeof option, "--index=%" PRIu64, index);
+    json_t *result = installation_run_ctl(
+        index != 0 ? HOST_WORDS("backup", "restore", option, "--", r->folder, snapshot)
+                   : HOST_WORDS("backup", "restore", "--", r->folder, snapshot));
+    bool has_diverged = false;
+    bool good = access(snapshot, F_OK) == 0 && record_other_history(r, snapshot, &has_diverged) &&
+                (result != nullptr || has_diverged);
     json_decref(result);
     (void)unlink(snapshot);
+    return good;
+}
+
+/* Returns whether the log has a gap or is damaged after the chosen state. *last is then the last state before that. */
+static bool find_break(const struct recovery *r, struct replay_target *last)
+{
+    char error[BACKUP_ERROR_SIZE];
+    struct backup_folder folder;
+    struct replay *replay = nullptr;
+    const struct replay_target chosen = {.index = r->record.index, .time_ms = INT64_MAX};
+    bool is_broken = false;
+    bool is_readable = backup_folder_init(&folder, r->folder, "", error) == 0;
+    memcpy(folder.cluster_id, r->header.cluster_id, sizeof folder.cluster_id);
+    if (is_readable && backup_folder_refresh(&folder, error) == 0 &&
+        replay_to(&folder, chosen, nullptr, &replay, error) == 0) {
+        const struct backup_files *snapshots = &folder.files[BACKUP_SNAPSHOT];
+        is_broken = replay_run(replay, REPLAY_NEWEST, error) == REPLAY_BROKEN ||
+                    snapshots->items[snapshots->count - 1].index > replay_index(replay);
+        *last = (struct replay_target){replay_index(replay), replay_time_ms(replay)};
+    }
+    replay_close(replay);
+    backup_folder_close(&folder);
+    return is_broken;
+}
+
+/* A database that lacks what the backup has after the chosen state could not list those orders, and their units would be sold
+ * again. The dump is loaded first, because a later one may no longer have the events that the adoption needs.
+ *
+ * Damage is a reason to choose an earlier state, so it must not stop the recovery: the backup then ends there. */
+static bool add_later_changes(struct recovery *r)
+{
+    struct replay_target last;
+    if (add_changes_through(r, 0)) {
+        return true;
+    }
+    if (!find_break(r, &last) || !add_changes_through(r, last.index)) {
+        ctl_say("the database lacks changes that the backup has after the chosen state, so the "
+                "list of losses would miss them");
+        return false;
+    }
+    char time[CLOCK_RFC3339_SIZE];
+    clock_format_rfc3339(last.time_ms, time);
+    ctl_say("the recovery continues, because the backup's log cannot be read beyond %s (index "
+            "%" PRIu64 "). The list of losses has the changes up to there, and later ones only if "
+            "the database has survived",
+            time, last.index);
+    return true;
 }
 
 /* The trial of the adoption finds a pruned history while the old data is still in place. */
@@ -237,8 +299,8 @@ bool recover_database_restore(struct recovery *r)
         return false;
     }
     json_decref(result);
-    if (source_find_target(r) != NULL || r->has_later_changes) {
-        add_later_changes(r);
+    if ((source_find_target(r) != NULL || r->has_later_changes) && !add_later_changes(r)) {
+        return false;
     }
     return (r->abandoned[0] == '\0' || record_strays(r)) && adopt(r, true);
 }

@@ -108,10 +108,10 @@ bool histories_choose_state(struct recovery *r, const struct ctl_servers *server
     return true;
 }
 
-bool histories_record_strays(const struct recovery *r, const struct ctl_servers *servers)
+bool histories_record_strays(const char *snapshot, const struct ctl_servers *servers)
 {
     char error[BACKUP_ERROR_SIZE];
-    if (replay_database_record_strays(r->abandoned, &servers->known, error) < 0) {
+    if (replay_database_record_strays(snapshot, &servers->known, error) < 0) {
         ctl_say("cannot record the backup's later changes in the database: %s", error);
         return false;
     }

@@ -207,8 +207,8 @@ bool recover_database_adopt(struct recovery *r);
 
 /* Replaces r->snapshot and its position in r->record by an earlier state, if the two histories require that. */
 bool histories_choose_state(struct recovery *r, const struct ctl_servers *servers);
-/* Lets the list of losses know the events that only r->abandoned has. */
-bool histories_record_strays(const struct recovery *r, const struct ctl_servers *servers);
+/* Lets the list of losses know the events that only this snapshot file has. */
+bool histories_record_strays(const char *snapshot, const struct ctl_servers *servers);
 
 /* ---- checkout.c ---- */
 

@@ -12,10 +12,6 @@
 #include "server/start/restore.h"
 #include "tools/ctl/recover/recover.h"
 
-/* No cluster keeps up this many log entries per millisecond. */
-#define ENTRIES_PER_MS_MAX 10
-#define CLOCK_GAP_PERIOD   (16 * RESTORE_INDEX_GAP) /* 80 days */
-
 /* A backup outside these ages suggests a wrong clock, or a wrong copy. */
 #define AGE_MIN_MS (-60000)
 #define AGE_MAX_MS 86400000
@@ -92,9 +88,7 @@ static uint64_t note_folders(struct recovery *r, struct folders f)
     return size;
 }
 
-/* The gap passes whatever the known clusters may have written last. But the same backup may also have been restored before, by
- * a cluster of which nothing is left. The time since the backup therefore counts too, faster than any log grows. It wraps
- * around, so that it also works for an old backup and with a wrong clock. */
+/* The gap passes whatever the known clusters may have written last. */
 bool source_choose_first_index(struct recovery *r)
 {
     if (!r->has_backup || r->record.stage != STAGE_NONE) {
@@ -103,8 +97,7 @@ bool source_choose_first_index(struct recovery *r)
     uint64_t known = r->saved_index > r->known_index ? r->saved_index : r->known_index;
     known = r->record.index > known ? r->record.index : known;
     known = r->earlier.first_index > known ? r->earlier.first_index : known;
-    uint64_t age_ms = (uint64_t)clock_wall_ms() - (uint64_t)r->known_ms;
-    uint64_t gap = RESTORE_INDEX_GAP + age_ms * ENTRIES_PER_MS_MAX % CLOCK_GAP_PERIOD;
+    uint64_t gap = restore_choose_gap(r->known_ms, clock_wall_ms());
     if (known > ORDER_ID_INDEX_MAX - RESTORE_INDEX_GAP / 2 - gap) {
         ctl_say("an earlier cluster has reached log index %" PRIu64
                 ", so no order IDs are left for another one",

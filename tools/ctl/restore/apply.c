@@ -539,6 +539,18 @@ static enum ctl_exit run_jobs(struct apply *a)
     return rv;
 }
 
+/* Whether the journal has every row that moves units. An empty journal proves nothing, because no run has settled the losses. */
+static bool has_applied_stock(const struct apply *a)
+{
+    for (size_t i = 0; i < json_array_size(a->rows); i++) {
+        const json_t *row = json_array_get(a->rows, i);
+        if (resume_row_moves_units(row) && !apply_is_done(&a->journal, losses_text(row, "key"))) {
+            return false;
+        }
+    }
+    return json_object_size(a->journal.values) > 0 && !is_incomplete(a);
+}
+
 static enum ctl_exit apply_rows(struct apply *a)
 {
     bool is_dry = ctl_given(a->ctl, "dry-run");
@@ -559,7 +571,14 @@ static enum ctl_exit apply_rows(struct apply *a)
         }
     }
     print_jobs(a, a->ctl->output);
-    return is_dry ? CTL_OK : summarize(a);
+    if (is_dry) {
+        return CTL_OK;
+    }
+    enum ctl_exit rv = summarize(a);
+    bool permits_counts = rv != CTL_UNKNOWN && a->is_on_hold && ctl_may(a->ctl, CREDENTIAL_ADMIN) &&
+                          has_applied_stock(a);
+    enum ctl_exit permitted = permits_counts ? resume_permit_counts(a->ctl) : CTL_OK;
+    return rv != CTL_OK ? rv : permitted;
 }
 
 enum ctl_exit cluster_apply_losses(struct ctl *ctl)

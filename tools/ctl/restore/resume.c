@@ -8,8 +8,11 @@
 #include <strings.h>
 
 #include "base/advice.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "proto/format_rules.h"
+#include "proto/record/audit.h"
+#include "proto/recovery/restore_key.h"
 #include "server/start/restore.h"
 
 static json_t *take_rows(struct losses *l)
@@ -82,6 +85,56 @@ static size_t count_rows(const struct losses *l, const char *action)
     return count;
 }
 
+/* ---- counts and restocks during the hold ---- */
+
+bool resume_row_moves_units(const json_t *row)
+{
+    const char *kind = losses_text(row, "kind");
+    bool has_steps = json_array_size(json_object_get(row, "steps")) > 0;
+    if (strcmp(kind, "exchange") == 0) {
+        return has_steps || json_array_size(json_object_get(row, "deferred_steps")) > 0;
+    }
+    return has_steps && (strcmp(kind, "stock") == 0 || strcmp(kind, "refund") == 0 ||
+                         strcmp(kind, "shipment") == 0);
+}
+
+enum ctl_exit resume_permit_counts(struct ctl *ctl)
+{
+    char cluster[CTL_CLUSTER_SIZE], key[KEY_SIZE_MAX + 1];
+    uint8_t id[CLUSTER_ID_SIZE];
+    enum ctl_exit rv = ctl_read_cluster(ctl, cluster);
+    if (rv != CTL_OK) {
+        return rv;
+    }
+    CHECK(cluster_id_parse(cluster, id) == 0);
+    restore_key_write_applied(key, id);
+    struct command note = {
+        .kind = COMMAND_NOTE,
+        .key = str_from(key),
+        .note = {.action = AUDIT_CLUSTER_APPLY_LOSSES,
+                 .outcome = RESULT_OK,
+                 .about = STR_LITERAL(""),
+                 .reason = STR_LITERAL("no listed change of stock is left to apply")}};
+    struct reply reply;
+    rv = ctl_submit_quietly(ctl, &note, &reply);
+    if (rv == CTL_OK && result_is_try_again((enum result)reply.result)) {
+        ctl_refused(ctl, &reply, nullptr);
+        return CTL_REFUSED;
+    }
+    return rv;
+}
+
+/* Settles the losses. If that leaves nothing for `cluster apply-losses` to do to the stock, counts need not wait for it. */
+static enum ctl_exit settle_and_permit_counts(struct losses *l)
+{
+    enum ctl_exit rv = settle(l);
+    bool must_wait = rv != CTL_OK || l->dry || l->needs_parts;
+    for (size_t i = 0; !must_wait && i < json_array_size(l->rows); i++) {
+        must_wait = resume_row_moves_units(json_array_get(l->rows, i));
+    }
+    return must_wait ? rv : resume_permit_counts(l->ctl);
+}
+
 /* ---- after persist adopt ---- */
 
 /* The mark is a comment. It names the cluster, so an adoption outdates it. */
@@ -151,7 +204,8 @@ enum resume_outcome resume_after_adoption(struct losses *l, struct ctl_servers *
     enum resume_outcome outcome = RESUME_UNSETTLED;
     bool on_hold;
     ctl->output.format = OUTPUT_TABLE; /* a refusal must not print a second JSON document */
-    if (!ask_leader(l, &on_hold) || losses_read(l, s) != CTL_OK || settle(l) != CTL_OK) {
+    if (!ask_leader(l, &on_hold) || losses_read(l, s) != CTL_OK ||
+        settle_and_permit_counts(l) != CTL_OK) {
         json_array_clear(l->rows);
     } else if (!on_hold) {
         outcome = RESUME_SELLING;
@@ -352,7 +406,7 @@ enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows)
 {
     Holdfast__Response *response;
     struct losses l;
-    bool asked;
+    bool asked = false;
     enum ctl_exit rv = ctl_read_status(ctl, CLIENT_TARGET_LEADER, &response);
     if (rv != CTL_OK) {
         return rv;
@@ -360,7 +414,7 @@ enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows)
     init_losses(&l, ctl, response->node_status);
     if (response->node_status->on_hold_since_ms != 0) {
         rv = read_losses(&l, response->node_status->persister_configured, &asked);
-        rv = rv == CTL_OK ? settle(&l) : rv;
+        rv = rv == CTL_OK && asked ? settle_and_permit_counts(&l) : rv;
     }
     if (rv == CTL_OK && l.needs_parts) {
         say_needs_parts();

@@ -26,6 +26,11 @@ void resume_explain(const struct losses *l, enum resume_outcome outcome);
  * which the caller releases. ctl has the options of `cluster resume` or `cluster apply-losses`. */
 enum ctl_exit resume_settle(struct ctl *ctl, json_t **rows);
 
+/* Whether the row has steps that change the stock or the shelf, so that counts and restocks must wait for it. */
+bool resume_row_moves_units(const json_t *row);
+/* Tells the cluster that no such row is left. From then on, it accepts counts and restocks during the hold. */
+enum ctl_exit resume_permit_counts(struct ctl *ctl);
+
 /* Marks databases that are rebuilt from a backup, so that their adoption does not report that nothing was lost. */
 enum ctl_exit resume_mark_rebuilt(const struct ctl_servers *s,
                                   const uint8_t cluster_id[static CLUSTER_ID_SIZE]);
