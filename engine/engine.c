@@ -33,7 +33,6 @@
 #include "engine/payments/hand_over.h"
 #include "engine/payments/payment.h"
 #include "engine/payments/payment_progress.h"
-#include "engine/payments/payment_refund.h"
 #include "engine/payments/payment_regain.h"
 #include "engine/payments/returnable.h"
 #include "engine/precondition.h"
@@ -261,7 +260,7 @@ static enum result run(struct engine *e, const struct intent *in, struct reply *
     case COMMAND_PAYMENT_REPORT:
         return order_pay(e, in, r);
     case COMMAND_PAYMENT_RETURNED:
-        return payment_returned(e, c, r);
+        return payment_mark_returned(e, c, r);
     case COMMAND_PAYMENT_REFUNDED:
         return payment_refund(e, c, r);
     case COMMAND_ORDER_REFUND:

@@ -19,6 +19,9 @@
  * of a fall is a failed refund: the order stays as it is, and failed_refund.c lists the money as owed until the total rises again.
  * A fall that either could explain alone is refused until the report has a reason.
  *
+ * From a payment's first failed refund on, all money that comes back and stays recorded is listed, so a dispute covers the debt only
+ * until it is won. A debt that the shop marks as returned counts beside the platform's total, until that total includes it.
+ *
  * The last total of each payment is kept for that, the newest REFUND_TOTALS_MAX of them. A lower total of a
  * payment that is not among them changes nothing, like one without a time: the shop may have recorded
  * refunds that the platform does not know. */
@@ -90,13 +93,15 @@ static bool has_reason(const struct command *c, const char *reason)
 /* What a lower total means for an order. */
 struct fall {
     int64_t regained;  /* the order has given back so much less */
-    int64_t failed;    /* it still owes so much */
+    int64_t failed;    /* so much of its refunds has failed */
+    int64_t covered;   /* so much more has failed, but disputes keep the total above its amount */
+    int64_t owed;      /* its listed debt grows by so much */
     bool is_ambiguous; /* all of `regained` can just as well have failed */
 };
 
-/* was: the total before this one, which is lower. */
-static struct fall divide_fall(const struct engine *e, const struct command *c, uint32_t slot,
-                               int64_t was, int64_t before)
+/* Sets all but `covered` and `owed`. */
+static struct fall attribute_fall(const struct engine *e, const struct command *c, uint32_t slot,
+                                  int64_t was, int64_t before)
 {
     const struct refund_claim claim = claim_of(e, c);
     int64_t reported = part_of(was, before, order_at(e, slot)->amount);
@@ -115,6 +120,36 @@ static struct fall divide_fall(const struct engine *e, const struct command *c, 
         .regained = won, .failed = again - won, .is_ambiguous = refunds_cover_it && won > 0};
 }
 
+/* was: the total before this one, which is lower. */
+static struct fall divide_fall(const struct engine *e, const struct command *c, uint32_t slot,
+                               int64_t was, int64_t before)
+{
+    struct fall fall = attribute_fall(e, c, slot, was, before);
+    if (!rule_in_force(e, RULE_FAILED_REFUND_STAYS_OWED)) {
+        return fall;
+    }
+    int64_t amount = order_at(e, slot)->amount;
+    int64_t recorded = refunded_of(e, slot);
+    int64_t total = part_of(c->payment_refunded.amount, before, INT64_MAX);
+    if (has_reason(c, "refund")) {
+        int64_t by_shop = part_of(recorded, claim_of(e, c).disputed + fall.failed, amount);
+        fall.covered = part_of(was - before, MAX(total, amount), by_shop);
+    }
+    if (fall.failed > 0 || failed_refund_is_known(e, c->payment_refunded.payment)) {
+        fall.owed = part_of(part_of(was, before, amount), total, recorded) - fall.regained;
+    }
+    return fall;
+}
+
+/* How many events tell of the new debt, not counting that of an entry which it replaces. */
+static int64_t count_debt_events(struct fall fall)
+{
+    if (fall.covered > 0) {
+        return 2;
+    }
+    return fall.owed > 0 ? 1 : 0;
+}
+
 static enum result refuse_fall(struct reply *r)
 {
     r->detail = AMBIGUOUS_FALL;
@@ -129,6 +164,7 @@ static enum result check_room(const struct engine *e, const struct command *c, u
     if (fall.regained > 0 && order_regain_events(e, slot, &events, r) == RESULT_ARCHIVED) {
         return RESULT_ARCHIVED;
     }
+    events += count_debt_events(fall);
     return failed_refund_check_room(e, c->payment_refunded.payment, events, r);
 }
 
@@ -145,19 +181,20 @@ static enum result regain_of_order(struct engine *e, const struct command *c, ui
         return refuse_fall(r);
     }
     int64_t refunded = refunded_of(e, slot);
-    enum result result = fall.failed > 0 ? check_room(e, c, slot, fall, r) : RESULT_OK;
+    bool lists = count_debt_events(fall) > 0;
+    enum result result = lists ? check_room(e, c, slot, fall, r) : RESULT_OK;
     if (result == RESULT_OK && fall.regained > 0) {
         result = order_regain_paid(e, slot, fall.regained, c->payment_refunded.reason, r);
     }
     if (result != RESULT_OK) {
         return result;
     }
-    if (fall.failed > 0) {
-        failed_refund_list(e, c->payment_refunded.payment, slot, fall.failed);
+    if (lists) {
+        failed_refund_list(e, c->payment_refunded.payment, slot, fall.owed, fall.covered);
     }
     order_reply(o, r);
     r->amount = -fall.regained;
-    r->failed_amount = fall.failed;
+    r->failed_amount = fall.owed;
     r->refunded_amount = refunded - fall.regained;
     return RESULT_OK;
 }
@@ -220,8 +257,8 @@ static enum result regain_of_anew(struct engine *e, const struct command *c,
     }
     int64_t events = 0;
     enum result result = both ? order_regain_events(e, money->anew, &events, r) : RESULT_OK;
-    if (both && result == RESULT_OK && fall.failed > 0) {
-        events += 2;
+    if (both && result == RESULT_OK && count_debt_events(fall) > 0) {
+        events += 1 + count_debt_events(fall);
         result = payment_list_room(e) < 2 ? refuse_capacity(r, LIMIT_RETURNS) : RESULT_OK;
     }
     if (both && result == RESULT_OK) {
@@ -291,6 +328,20 @@ static struct paid_order find_paid_order(struct engine *e, const struct command 
     return (struct paid_order){money.order, 0};
 }
 
+/* The buyer's claim after a total that is lower by `fallen`. */
+static struct refund_claim lower_claim(struct refund_claim claim, struct fall fall, int64_t fallen,
+                                       int64_t total, int64_t recorded)
+{
+    if (fall.covered > 0) { /* Only the dispute stands for that refund now. */
+        claim.amount = part_of(recorded, claim.disputed, INT64_MAX);
+    }
+    /* A failed refund stays recorded without the claim, and ends no dispute. */
+    claim.amount = part_of(claim.amount, fall.failed, INT64_MAX);
+    claim.disputed = part_of(claim.disputed, fallen - fall.failed, INT64_MAX);
+    bool is_over = fallen > fall.failed && total <= claim.amount; /* only the claim is left */
+    return is_over ? (struct refund_claim){} : claim;
+}
+
 /* The buyer's claim once the total of c has replaced *t. It must be called before the order changes. */
 static struct refund_claim next_claim(struct engine *e, const struct command *c,
                                       const struct refund_total *t)
@@ -305,15 +356,11 @@ static struct refund_claim next_claim(struct engine *e, const struct command *c,
     }
     int64_t reported = part_of(was, before, order_at(e, slot)->amount);
     int64_t total = part_of(c->payment_refunded.amount, before, order_at(e, slot)->amount);
-    if (total < reported) {
-        /* A failed refund stays recorded without the claim, and ends no dispute. */
-        int64_t failed = divide_fall(e, c, slot, was, before).failed;
-        claim.amount = part_of(claim.amount, failed, INT64_MAX);
-        claim.disputed = part_of(claim.disputed, reported - total - failed, INT64_MAX);
-        bool is_over = total <= claim.amount; /* only the claim is left */
-        return is_over ? (struct refund_claim){0} : claim;
-    }
     int64_t recorded = refunded_of(e, slot);
+    if (c->payment_refunded.amount < was) {
+        return lower_claim(claim, divide_fall(e, c, slot, was, before), reported - total, total,
+                           recorded);
+    }
     bool is_chargeback = has_reason(c, "chargeback");
     if (total == reported || (total <= recorded && !is_chargeback)) {
         return claim;
@@ -349,6 +396,23 @@ static enum result apply_rise(struct engine *e, const struct command *c, struct 
     return result;
 }
 
+/* Returns how much of t->beside the platform's own total includes. The shop may have marked a debt after repeating the refund at
+ * the platform, or may add what it paid by other means to its reports. A refund that nothing recorded explains is that money. */
+static int64_t find_included(struct engine *e, const struct command *c,
+                             const struct refund_total *t, int64_t total)
+{
+    if (t->beside == 0 || total <= t->amount || has_reason(c, "chargeback") ||
+        !failed_refund_is_known(e, c->payment_refunded.payment)) {
+        return 0;
+    }
+    const struct paid_order paid = find_paid_order(e, c, 0);
+    if (paid.slot == 0) {
+        return 0;
+    }
+    int64_t known = part_of(known_total(t, total), paid.before, INT64_MAX);
+    return part_of(known, refunded_of(e, paid.slot), MIN(t->beside, total - t->amount));
+}
+
 enum result payment_refund_dated(struct engine *e, const struct command *c, struct reply *r)
 {
     struct hash128 key = payment_key(e, c->payment_refunded.payment);
@@ -359,7 +423,8 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
     if (as_of_ms != 0 && !counts) {
         total = t.amount;
     }
-    now.payment_refunded.amount = known_total(&t, total);
+    int64_t included = find_included(e, c, &t, total);
+    now.payment_refunded.amount = known_total(&t, total) - included;
     struct refund_claim claim = {0};
     if (as_of_ms != 0 && rule_in_force(e, RULE_DISPUTE_KEEPS_REFUNDS)) {
         claim = next_claim(e, &now, &t);
@@ -367,9 +432,36 @@ enum result payment_refund_dated(struct engine *e, const struct command *c, stru
     bool lower = as_of_ms != 0 && total < t.amount;
     enum result result = lower ? regain(e, &now, &t, r) : apply_rise(e, &now, r);
     if (as_of_ms != 0 && counts && (result == RESULT_OK || result == RESULT_NOT_FOUND)) {
-        t = (struct refund_total){key, total, as_of_ms, t.beside};
+        t = (struct refund_total){key, total, as_of_ms, t.beside - included};
         total_put(e, &t, claim);
         lower_note(e, key, total);
+    }
+    return result;
+}
+
+/* Counts money that the shop has sent for a failed refund as having gone back of the payment. */
+static void add_beside(struct engine *e, struct str payment, int64_t amount)
+{
+    uint32_t slot = refund_total_find(e, payment_key(e, payment));
+    if (slot == 0) {
+        return;
+    }
+    struct refund_total t = *refund_total_at(e, slot);
+    struct refund_claim claim = *refund_claim_at(e, slot);
+    t.beside = known_total(&t, amount);
+    if (claim.amount > 0) { /* A refund that failed during the dispute rejoins the claim. */
+        claim.amount += part_of(known_total(&t, t.amount) - claim.disputed, claim.amount, amount);
+    }
+    total_put(e, &t, claim);
+}
+
+enum result payment_mark_returned(struct engine *e, const struct command *c, struct reply *r)
+{
+    const struct returnable p =
+        *returnable_at(e, returnable_find(e, payment_key(e, c->payment_returned.payment)));
+    enum result result = payment_returned(e, c, r);
+    if (result == RESULT_OK && p.result == RETURNABLE_REFUND_FAILED) {
+        add_beside(e, failed_refund_payment(&p), p.amount - p.refunded);
     }
     return result;
 }

@@ -297,6 +297,8 @@ static void regain(struct engine *e, uint32_t slot, int64_t amount, const struct
     CHECK(amount >= 0 && amount <= o->amount - p.amount_left);
     p.amount = -amount;
     order_more_edit(e, slot)->refunded_amount -= amount;
+    order_lower_goodwill(e, slot, amount,
+                         str_equal(c->order_refund.reason, STR_LITERAL("withdrawn")));
     order_set_status(e, slot,
                      !was_whole ? (enum order_status)o->status
                      : late     ? ORDER_REFUND_DUE

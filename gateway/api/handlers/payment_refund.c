@@ -9,6 +9,7 @@
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
+#include "proto/format_rules.h"
 #include "proto/record/currency.h"
 
 #define DETAIL_SIZE (160 + 2 * MONEY_TEXT_SIZE)
@@ -23,10 +24,18 @@ static bool is_too_much(const struct command *c, const struct reply *r)
            strcmp(c->payment_refunded.currency, r->currency) == 0;
 }
 
+/* Whether money that an order has got back can be a failed refund. */
+static bool may_have_failed(const struct command *c, uint32_t format)
+{
+    return !format_has_rule(format, RULE_FAILED_REFUND_STAYS_OWED) &&
+           !str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback")) &&
+           !str_equal(c->payment_refunded.reason, STR_LITERAL("withdrawn"));
+}
+
 /* What somebody should know of a refund that was recorded; returns false when there is nothing. Programs read the amounts
  * from these texts, so the words around the amounts must not change. */
 static bool explain_refunded(const struct command *c, const struct reply *r, bool left,
-                             char out[static DETAIL_SIZE])
+                             uint32_t format, char out[static DETAIL_SIZE])
 {
     char some[MONEY_TEXT_SIZE], all[MONEY_TEXT_SIZE];
     if (r->failed_amount > 0) {
@@ -37,10 +46,11 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
         return true;
     }
     if (r->detail != SUBJECT_PAYMENT && r->amount < 0) {
-        snprintf(out, DETAIL_SIZE,
-                 "%s that had gone back are here again. If a refund failed, the buyer still has to "
-                 "get them.",
-                 money_format(-r->amount, r->currency, some));
+        snprintf(out, DETAIL_SIZE, "%s that had gone back are here again.%s",
+                 money_format(-r->amount, r->currency, some),
+                 may_have_failed(c, format)
+                     ? " If a refund failed, the buyer still has to get them."
+                     : "");
         return true;
     }
     if (left) {
@@ -69,7 +79,7 @@ static void answer_refunded(struct exchange *x, const struct command *c, const s
     bool listed = r->detail == SUBJECT_PAYMENT;
     bool left = listed && (r->flags & REPLY_RETURNED) == 0;
     char detail[DETAIL_SIZE];
-    bool explained = explain_refunded(c, r, left, detail);
+    bool explained = explain_refunded(c, r, left, client_format(x->gateway->client), detail);
     struct json_writer w =
         payment_outcome_begin(x, PAYMENT_REFUNDED, NULL, explained ? detail : NULL);
     json_put(&w, "payment_id", text, c->payment_refunded.payment);

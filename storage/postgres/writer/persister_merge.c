@@ -64,6 +64,7 @@ void persister_merge_events(struct persister_merge *m, const struct persister_ev
             x->placed = persister_event_creates_order(e) ? e : x->placed;
             x->refunded = persister_event_is_refund(e) ? e : x->refunded;
             x->gave_back = persister_event_gives_back(e) ? e : x->gave_back;
+            x->regained = x->regained || (persister_event_is_refund(e) && e->refunded_now < 0);
             x->updated = x->updated || e->kind == EVENT_ORDER_UPDATED ||
                          e->kind == EVENT_ORDER_EXCHANGED ||
                          (e->kind == EVENT_ORDER_CANCELLED &&

@@ -15,6 +15,7 @@ _Static_assert((MERGE_SLOTS & (MERGE_SLOTS - 1)) == 0, "slots are masked");
 struct merged {
     const struct persister_event *placed, *last, *refunded, *gave_back;
     bool updated;
+    bool regained; /* A refund was taken back, which can have removed the order's goodwill. */
 };
 
 /* The refunded amount and units must be written. Of an existing order that is refunded in full, change_orders knows them. */

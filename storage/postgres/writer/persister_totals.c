@@ -53,7 +53,7 @@ void persister_totals_write(struct persister_rows *r)
     for (size_t i = 0; i < m->orders_count; i++) {
         const struct merged *order = &m->orders[i];
         const struct persister_event *last = order->last;
-        bool needs_total = order->placed == NULL && has_total(last);
+        bool needs_total = order->placed == NULL && (has_total(last) || order->regained);
         bool needs_refund = r->has_batches && merged_needs_refund(order);
         bool needs_details = r->has_batches && merged_needs_details(order);
         if (!needs_total && !needs_refund && !needs_details) {

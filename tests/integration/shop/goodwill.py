@@ -145,6 +145,29 @@ def test_format_10_keeps_a_failed_refund_owed(shop):
     shop.cluster.ctl("audit", "--postgres-url", shop.url)
 
 
+def test_format_10_withdraws_goodwill(shop):
+    order = shop.cluster.ctl_json("order", "place", "T", "--user", "flo", "--line", "coat", "--line", "shirt")["order_id"]
+    shop.orders["flo"] = order
+    shop.post("flo", "pay", {"payment_id": "flo", "amount": 13000, "currency": "EUR"})
+
+    def report(total, reason, second):
+        body = json.dumps({"type": "payment.refunded", "payment_id": "flo", "refunded_amount": total, "currency": "EUR",
+                           "reason": reason, "as_of": at(second - 60)}).encode()
+        return shop.stage.call("POST", "/v1/payments/events", body, headers=shop.stage.signature(f"flo-{second}", body)).json
+
+    stored = "SELECT goodwill_amount, refunded_amount FROM holdfast.orders WHERE user_id = 'flo'"
+    shop.post("flo", "refund", {"amount": 3000, "goodwill": True})
+    report(3000, "refund", 0)
+    assert shop.rows(stored) == ["3000|3000"]
+    assert report(0, "withdrawn", 10)["detail"] == "30.00 EUR that had gone back are here again."
+    assert shop.rows(stored) == ["|0"]
+    report(3000, "refund", 20)
+    assert shop.post("flo", "refund", SHIRT, 409)["unassigned_amount"] == 3000
+    report(13000, "dispute", 30)
+    assert report(3000, "won", 40)["detail"] == "100.00 EUR that had gone back are here again."
+    shop.cluster.ctl("audit", "--postgres-url", shop.url)
+
+
 if __name__ == "__main__":
     require_postgres()
     with cluster_with_postgres(BUILD, "--shards", "4") as PARTS:

@@ -181,7 +181,7 @@ static enum result run(struct model *m, const struct command *c, struct reply *r
     case COMMAND_PAYMENT_REPORT:
         return model_payment_apply(m, c, r);
     case COMMAND_PAYMENT_RETURNED:
-        return model_payment_returned(m, c, r);
+        return model_mark_returned(m, c, r);
     case COMMAND_PAYMENT_REFUNDED:
         return model_payment_refund(m, c, r);
     case COMMAND_ORDER_REFUND:

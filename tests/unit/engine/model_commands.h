@@ -140,7 +140,9 @@ void model_return_settle(struct model *m, int payment, const char *by, int64_t t
 void model_part_returned(struct model *m, int payment, int64_t total);
 /* The entry of the list for the failed refunds of this payment; -1: none. */
 int model_find_debt(const struct model *m, struct str payment);
-void model_list_debt(struct model *m, struct str payment, int order, int64_t amount);
+bool model_had_debt(const struct model *m, struct str payment);
+void model_list_debt(struct model *m, struct str payment, int order, int64_t amount,
+                     int64_t covered);
 /* Of parts that went back before format 3. */
 uint32_t model_parts(const struct model *m);
 void model_parts_tell(struct model *m);
@@ -163,6 +165,7 @@ bool model_condition_holds(struct model *m, const struct command *c, struct repl
 
 /* model_payment_refund.c */
 enum result model_payment_refund(struct model *m, const struct command *c, struct reply *r);
+enum result model_mark_returned(struct model *m, const struct command *c, struct reply *r);
 /* What went back of the payment that the command reports, as far as that was said before. */
 /* The payment was returned, pays another order, or was refunded by as much as this order costs. */
 bool model_payment_is_gone(struct model *m, struct str payment, const struct model_order *o);

@@ -367,6 +367,11 @@ static int64_t within(int64_t low, int64_t value, int64_t high)
     return value < low ? low : value > high ? high : value;
 }
 
+static int64_t with_beside(const struct model_refund_total *t, int64_t total)
+{
+    return within(0, total, INT64_MAX - t->beside) + t->beside;
+}
+
 /* By how much the part of the total is smaller that can be of this money. */
 static int64_t came_again(int64_t was, int64_t now, int64_t before, int64_t amount)
 {
@@ -399,6 +404,32 @@ static int64_t failed_part(struct model *m, const struct command *c, const struc
     return failed;
 }
 
+/* What a lower total adds to the listed debt, and what a dispute covers of it at once. */
+struct new_debt {
+    int64_t owed, covered;
+    int events;
+};
+
+static struct new_debt find_new_debt(struct model *m, const struct command *c,
+                                     const struct model_order *o, int64_t was, int64_t before)
+{
+    struct new_debt debt = {};
+    int64_t again;
+    int64_t failed = failed_part(m, c, o, was, before, &again);
+    int64_t now = c->payment_refunded.amount;
+    int64_t fall = came_again(was, now, before, o->amount);
+    if (failed > 0 || model_had_debt(m, c->payment_refunded.payment)) {
+        debt.owed = within(0, fall, o->refunded) - again;
+    }
+    if (format_has_rule(m->format, RULE_FAILED_REFUND_STAYS_OWED) && says(c, "refund")) {
+        int64_t own = o->refunded - find_total(m, c->payment_refunded.payment)->disputed;
+        debt.covered = within(0, came_again(was, now, before, INT64_MAX) - fall,
+                              within(0, own - failed, INT64_MAX));
+    }
+    debt.events = (debt.owed + debt.covered > 0) + (debt.covered > 0);
+    return debt;
+}
+
 /* Whether the order would get money back although failed refunds explain the lower total just as well. */
 static bool needs_reason(struct model *m, const struct command *c, const struct model_order *o,
                          int64_t was, int64_t before, struct reply *r)
@@ -422,7 +453,8 @@ static enum result regain_order(struct model *m, const struct command *c, int or
     struct model_order *o = &m->orders[order];
     struct str payment = c->payment_refunded.payment;
     int64_t again;
-    int64_t failed = failed_part(m, c, o, was, before, &again);
+    (void)failed_part(m, c, o, was, before, &again);
+    const struct new_debt debt = find_new_debt(m, c, o, was, before);
     m->reached[PATH_CLAIM_KEPT] +=
         within(0, was - before, o->amount) - find_total(m, payment)->claim <
         came_again(was, c->payment_refunded.amount, before, o->amount);
@@ -438,11 +470,11 @@ static enum result regain_order(struct model *m, const struct command *c, int or
         return RESULT_ARCHIVED;
     }
     bool has_debt = model_find_debt(m, payment) >= 0;
-    events += failed > 0 ? 1 + has_debt : 0;
+    events += debt.events > 0 ? debt.events + has_debt : 0;
     if (events > 0 && !model_room_beside_margin(m, events)) {
         return RESULT_BACKLOG_FULL;
     }
-    if (failed > 0 && !has_debt && model_returns_full(m)) {
+    if (debt.events > 0 && !has_debt && model_returns_full(m)) {
         return model_full(r, LIMIT_RETURNS);
     }
     if (again > 0) {
@@ -451,12 +483,12 @@ static enum result regain_order(struct model *m, const struct command *c, int or
             model_regain(m, holder, 0, c);
         }
     }
-    if (failed > 0) {
-        model_list_debt(m, payment, order, failed);
+    if (debt.events > 0) {
+        model_list_debt(m, payment, order, debt.owed, debt.covered);
     }
     model_order_reply(o, r);
     r->amount = -again;
-    r->failed_amount = failed;
+    r->failed_amount = debt.owed;
     r->refunded_amount = o->refunded;
     return RESULT_OK;
 }
@@ -482,7 +514,8 @@ static enum result regain_listed(struct model *m, const struct command *c, int p
                                  struct reply *r)
 {
     const struct model_return *p = &m->returns[payment];
-    int64_t was = within(0, t->amount + t->beside, part), back = p->gone ? p->amount : p->refunded;
+    int64_t was = within(0, with_beside(t, t->amount), part),
+            back = p->gone ? p->amount : p->refunded;
     int64_t again = within(0, was - within(0, c->payment_refunded.amount, part), back);
     if (again == 0) {
         return RESULT_OK;
@@ -511,7 +544,7 @@ static enum result regain(struct model *m, const struct command *c, struct model
                           struct reply *r)
 {
     struct money money;
-    int64_t was = t->amount + t->beside, now = c->payment_refunded.amount;
+    int64_t was = with_beside(t, t->amount), now = c->payment_refunded.amount;
     if (find_money(m, c, ORDER_REFUNDED, &money, r) == RESULT_ARCHIVED) {
         return RESULT_ARCHIVED;
     }
@@ -526,14 +559,13 @@ static enum result regain(struct model *m, const struct command *c, struct model
         int holder, events = 0;
         enum result first =
             both ? model_plan_regain(m, money.anew, &holder, &events, r) : RESULT_OK;
-        int64_t again;
-        if (both && first == RESULT_OK &&
-            failed_part(m, c, &m->orders[money.anew], was, money.before, &again) > 0) {
+        int debt_events = find_new_debt(m, c, &m->orders[money.anew], was, money.before).events;
+        if (both && first == RESULT_OK && debt_events > 0) {
             uint32_t listed = 0;
             for (int i = 0; i < m->returns_count; i++) {
                 listed += !m->returns[i].gone;
             }
-            events += 2;
+            events += 1 + debt_events;
             first = listed + 2 > m->limits.orders_max ? model_full(r, LIMIT_RETURNS) : RESULT_OK;
         }
         if (both && first == RESULT_OK) {
@@ -566,7 +598,7 @@ static void update_claim(struct model *m, const struct command *c, struct model_
 {
     struct money money;
     struct reply unused = {0};
-    int64_t was = t->amount + t->beside, now = c->payment_refunded.amount;
+    int64_t was = with_beside(t, t->amount), now = c->payment_refunded.amount;
     (void)find_money(m, c, now < was ? ORDER_REFUNDED : ORDER_PAID, &money, &unused);
     if (money.anew < 0 && money.order < 0) {
         return;
@@ -575,6 +607,9 @@ static void update_claim(struct model *m, const struct command *c, struct model_
     int64_t before = money.anew >= 0 ? money.before : 0;
     int64_t again;
     int64_t failed = now < was ? failed_part(m, c, o, was, before, &again) : 0;
+    if (now < was && find_new_debt(m, c, o, was, before).covered > 0) {
+        t->claim = o->refunded - t->disputed;
+    }
     t->claim = within(0, t->claim - failed, INT64_MAX);
     was = within(0, was - before, o->amount);
     now = within(0, now - before, o->amount);
@@ -586,7 +621,7 @@ static void update_claim(struct model *m, const struct command *c, struct model_
             named || c->payment_refunded.reason.len == 0 || t->disputed > 0 ||
             (format_has_rule(m->format, RULE_FAILED_REFUND_STAYS_OWED) && !says(c, "refund"));
         t->disputed = may_be_won ? within(o->refunded, now, o->amount) - own : 0;
-    } else if (now < was && now <= t->claim) {
+    } else if (now < was - failed && now <= t->claim) {
         t->claim = t->disputed = 0;
     } else if (now < was) {
         t->disputed = within(0, t->disputed - (was - now - failed), INT64_MAX);
@@ -623,6 +658,25 @@ static enum result refund_and_pay_debt(struct model *m, const struct command *c,
     return result;
 }
 
+/* Of the debts that the shop has marked, the part that a higher total reports once more. */
+static int64_t reported_twice(struct model *m, const struct command *c,
+                              const struct model_refund_total *t, int64_t total)
+{
+    if (t->beside == 0 || total <= t->amount || says(c, "chargeback") ||
+        !model_had_debt(m, t->payment)) {
+        return 0;
+    }
+    struct money money;
+    struct reply unused = {};
+    (void)find_money(m, c, ORDER_PAID, &money, &unused);
+    int order = money.anew >= 0 ? money.anew : money.order;
+    if (order < 0) {
+        return 0;
+    }
+    int64_t sent = with_beside(t, total) - (money.anew >= 0 ? money.before : 0);
+    return within(0, sent - m->orders[order].refunded, within(0, total - t->amount, t->beside));
+}
+
 static enum result apply_total(struct model *m, const struct command *c, struct reply *r)
 {
     const struct model_refund_total *known = find_total(m, c->payment_refunded.payment);
@@ -632,7 +686,8 @@ static enum result apply_total(struct model *m, const struct command *c, struct 
     int64_t total = c->payment_refunded.amount, as_of = c->payment_refunded.as_of_ms;
     bool newest = as_of > t.as_of || (as_of == t.as_of && total > t.amount);
     total = as_of != 0 && !newest ? t.amount : total;
-    now.payment_refunded.amount = total + t.beside;
+    int64_t twice = reported_twice(m, c, &t, total);
+    now.payment_refunded.amount = with_beside(&t, total) - twice;
     if (m->format >= 6 && as_of != 0) {
         update_claim(m, &now, &t);
     }
@@ -643,12 +698,33 @@ static enum result apply_total(struct model *m, const struct command *c, struct 
     }
     t.amount = total;
     t.as_of = as_of;
+    t.beside -= twice;
     struct model_refund_total *place = find_total(m, t.payment);
     place = place != NULL ? place : &m->refund_totals[m->refund_totals_count++];
     *place = t;
     struct model_refund_note *n = find_note(m, t.payment);
     if (n != NULL && n->amount > total) {
         n->amount = total;
+    }
+    return result;
+}
+
+enum result model_mark_returned(struct model *m, const struct command *c, struct reply *r)
+{
+    struct str id = c->payment_returned.payment;
+    int listed = model_find_return(m, id);
+    const struct model_return *p = &m->returns[listed >= 0 ? listed : 0];
+    int64_t sent = listed >= 0 && p->is_debt ? p->amount - p->refunded : 0;
+    enum result result = model_payment_returned(m, c, r);
+    if (result != RESULT_OK || sent == 0) {
+        return result;
+    }
+    id.len -= STR_LITERAL("-failed").len;
+    struct model_refund_total *t = find_total(m, id);
+    if (t != nullptr) {
+        t->beside = with_beside(t, sent);
+        int64_t own = with_beside(t, t->amount) - t->disputed;
+        t->claim += t->claim > 0 ? within(0, own - t->claim, sent) : 0;
     }
     return result;
 }

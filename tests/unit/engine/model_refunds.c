@@ -594,6 +594,12 @@ static void regain(struct model *m, int order, int64_t amount, const struct comm
     }
     restore_stock(m, o, &units);
     o->refunded -= amount;
+    if (amount > 0 && format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT)) {
+        int64_t withdrawn = str_equal(reason, STR_LITERAL("withdrawn")) ? amount : 0;
+        int64_t goodwill = (int64_t)o->goodwill_amount - withdrawn;
+        goodwill = goodwill < o->refunded ? goodwill : o->refunded;
+        o->goodwill_amount = goodwill > 0 ? (uint64_t)goodwill : 0;
+    }
     struct refund_view refund = {.amount = -amount, .total_amount = o->refunded};
     for (uint32_t i = 0; i < o->lines_count; i++) {
         uint32_t again = o->restorable ? o->lines[i].consumed : 0;

@@ -501,6 +501,25 @@ static void test_a_change_closes_exchanges(void **unused)
     persister_rows_close(&rows);
 }
 
+/* The row may still have goodwill, and change_orders does not remove it. */
+static void test_full_refund_after_a_withdrawn_one(void **unused)
+{
+    (void)unused;
+    struct persister_rows rows;
+    persister_rows_init(&rows);
+    rows.has_batches = true;
+    count = 0;
+    struct event_view v = add(EVENT_ORDER_PARTIALLY_REFUNDED, 1, ORDER_PAID, 4);
+    v.refund = (struct refund_view){.amount = -500};
+    keep(&v);
+    v = add(EVENT_ORDER_REFUNDED, 1, ORDER_REFUNDED, 5);
+    keep(&v);
+    persister_rows_build(&rows, cluster, events, count);
+    assert_non_null(strstr(text_cstring(&rows.later),
+                           "put_totals(E'[{\"id\":4194304,\"shard\":1,\"amount\":1990}]')"));
+    persister_rows_close(&rows);
+}
+
 static void test_shipments(void **unused)
 {
     (void)unused;
@@ -553,6 +572,7 @@ int main(void)
         cmocka_unit_test(test_largest_order),
         cmocka_unit_test(test_every_optional_field_reaches_event_and_row),
         cmocka_unit_test(test_a_change_closes_exchanges),
+        cmocka_unit_test(test_full_refund_after_a_withdrawn_one),
         cmocka_unit_test(test_shipments),
         cmocka_unit_test(test_event_id),
     };

@@ -269,7 +269,15 @@ int model_find_debt(const struct model *m, struct str payment)
     return listed >= 0 && m->returns[listed].is_debt ? listed : -1;
 }
 
-void model_list_debt(struct model *m, struct str payment, int order, int64_t amount)
+bool model_had_debt(const struct model *m, struct str payment)
+{
+    char id[KEY_SIZE_MAX];
+    int known = model_find_payment(m, debt_id(payment, id));
+    return known >= 0 && m->returns[known].is_debt;
+}
+
+void model_list_debt(struct model *m, struct str payment, int order, int64_t amount,
+                     int64_t covered)
 {
     char id[KEY_SIZE_MAX];
     struct command c = {.key = debt_id(payment, id), .payment.order = m->orders[order].id};
@@ -283,7 +291,7 @@ void model_list_debt(struct model *m, struct str payment, int order, int64_t amo
         amount += m->returns[known].amount - m->returns[known].refunded;
         model_return_correct(m, known, 0);
     }
-    c.payment.amount = amount;
+    c.payment.amount = amount + covered;
     memcpy(c.payment.currency, m->orders[order].currency, 4);
     struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
     v->shard = order_id_shard(c.payment.order);
@@ -293,6 +301,12 @@ void model_list_debt(struct model *m, struct str payment, int order, int64_t amo
     struct model_return *p = &m->returns[m->returns_count - 1];
     p->is_debt = true;
     p->id = debt_id(payment, p->debt_id);
+    if (covered > 0 && amount == 0) {
+        model_return_settle(m, m->returns_count - 1, "platform", covered);
+        p->refunded = covered;
+    } else if (covered > 0) {
+        model_part_returned(m, m->returns_count - 1, covered);
+    }
     m->reached[PATH_REFUND_FAILED]++;
 }
 
