@@ -147,6 +147,8 @@ void make_payment(struct generator *g, struct command *c);
 void make_progress(struct generator *g, struct command *c);
 void make_returned(struct generator *g, struct command *c);
 void make_platform_refund(struct generator *g, struct command *c);
+/* A story: the refund of an order fails, and a dispute or the shop pays the debt. Returns how many commands it made. */
+uint32_t tell_debt(struct generator *g, struct command out[static GENERATOR_STEP_MAX]);
 /* Makes the command pay exactly this order. */
 void pay_order(struct generator *g, const struct order_view *o, struct command *c);
 

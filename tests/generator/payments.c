@@ -1,5 +1,6 @@
 /* payments: what a payment platform reports: payments, their progress, refunds and disputes. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "engine/checkpoint.h"
 #include "engine/state/status.h"
@@ -240,4 +241,41 @@ void make_platform_refund(struct generator *g, struct command *c)
     } else {
         make_refund_total(g, c);
     }
+}
+
+uint32_t tell_debt(struct generator *g, struct command out[static GENERATOR_STEP_MAX])
+{
+    /* A total is so many halves of the payment. Without a reason, the shop marks the debt as returned instead. */
+    static const struct step {
+        int64_t halves;
+        const char *reason;
+    } plots[][GENERATOR_STEP_MAX] = {
+        {{1, "refund"}, {0, "refund"}, {2, "chargeback"}, {0, "chargeback"}},
+        {{1, "refund"}, {3, "chargeback"}, {2, "refund"}, {0, "chargeback"}},
+        {{1, "refund"}, {0, "refund"}, {}, {1, "refund"}},
+        {{1, "refund"}, {0, "refund"}, {}, {1, "chargeback"}},
+    };
+    struct order_view o;
+    if (!find_order(g, PAID, false, nullptr, &o)) {
+        return 0;
+    }
+    struct command report;
+    generator_command(g, COMMAND_PAYMENT_REFUNDED, &report);
+    int64_t half = name_payment(g, &o, &report).amount / 2;
+    const struct str suffix = STR_LITERAL("-failed");
+    const struct str payment =
+        str_utf8_prefix(report.payment_refunded.payment, KEY_SIZE_MAX - suffix.len);
+    const struct step *plot = plots[below(g, sizeof plots / sizeof plots[0])];
+    for (uint32_t i = 0; i < GENERATOR_STEP_MAX; i++) {
+        if (plot[i].reason == nullptr) {
+            generator_command(g, COMMAND_PAYMENT_RETURNED, &out[i]);
+            out[i].payment_returned.payment = join(g, payment, suffix);
+            continue;
+        }
+        out[i] = report;
+        out[i].payment_refunded.amount = plot[i].halves * MIN(half, INT64_MAX / 3);
+        out[i].payment_refunded.reason = str_from(plot[i].reason);
+        out[i].payment_refunded.as_of_ms = g->now_ms + 20 + i;
+    }
+    return GENERATOR_STEP_MAX;
 }

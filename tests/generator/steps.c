@@ -91,10 +91,14 @@ static uint32_t tell_many_attempts(struct generator *g, struct command *out)
     return GENERATOR_STEP_MAX;
 }
 
-/* The platform refunds a payment that must be returned. After another command, that refund fails. */
+/* The platform refunds a payment that must be returned. After another command, that refund fails. Since format 10, it may be
+ * the refund of an order instead. */
 static uint32_t tell_failed_refund(struct generator *g, struct command *out)
 {
     struct return_view due;
+    if (g->format >= 10 && one_in(g, 2)) {
+        return tell_debt(g, out);
+    }
     if (g->format < 3 || !find_return(g, &due)) {
         return 0;
     }
