@@ -44,6 +44,7 @@ void money_fail_last_refund(struct money *m)
 {
     m->refunded -= m->last_refund;
     m->debt += m->last_refund;
-    m->failed = m->last_refund;
+    m->failed += m->last_refund;
+    m->has_failed = true;
     m->last_refund = 0;
 }

@@ -21,7 +21,9 @@ struct money {
     int64_t refunded;    /* by the platform, without a chargeback */
     int64_t last_refund; /* of that: the shop's latest refund, which can still fail */
     int64_t debt;        /* recorded by the shop, and not yet refunded by the platform */
-    int64_t failed;      /* of that: what the platform has failed to refund */
+    int64_t failed;      /* of that: what is listed as a failed refund */
+    bool has_failed;     /* From then on, a won dispute lists the whole debt. */
+    bool had_advance;    /* The platform has made a refund that the shop had not recorded. */
     bool is_disputed;    /* the platform has taken the rest back, and refunds nothing meanwhile */
     int64_t disputed_units; /* that the order held before that */
     enum irregularity irregularity;

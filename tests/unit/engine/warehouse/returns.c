@@ -211,6 +211,7 @@ void returns_advance(struct warehouse *w, struct parcels *p, int sku)
     }
     money->irregularity = IRREGULAR_ADVANCE;
     money->advanced.of[sku] = 1;
+    money->had_advance = true;
     money->refunded += SHOP_UNIT_PRICE;
     money->last_refund = 0;
     (void)report(w, p, money->refunded, "refund");
@@ -245,6 +246,18 @@ static int64_t count_held(const struct warehouse *w, const struct parcels *p)
     return basket_units(held);
 }
 
+/* The shop gives a reason only when it is asked for one. A dispute over just the debt thus looks like a refund that then fails,
+ * and an advance looks like the start of the dispute, so that too little stays recorded. */
+static void check_debt_after_dispute(struct warehouse *w, struct parcels *p)
+{
+    struct money *money = &p->money;
+    int64_t listed = shop_read_debt(&w->shop, p->order);
+    money->has_failed = money->has_failed || listed > 0;
+    int64_t due = money->has_failed ? money->debt : 0;
+    warehouse_require(w, money->had_advance ? listed <= due : listed == due, VIOLATION_DEBT);
+    money->failed = listed;
+}
+
 enum result returns_dispute(struct warehouse *w, struct parcels *p, bool is_won)
 {
     struct money *money = &p->money;
@@ -256,6 +269,9 @@ enum result returns_dispute(struct warehouse *w, struct parcels *p, bool is_won)
     enum result result = report(w, p, money->refunded, "chargeback");
     if (money->is_disputed && count_held(w, p) != money->disputed_units) {
         money->irregularity = IRREGULAR_UNKNOWN;
+    }
+    if (money->is_disputed) {
+        check_debt_after_dispute(w, p);
     }
     money->is_disputed = false;
     return result;
