@@ -221,7 +221,10 @@ static void run_file(const char *path)
         exit(1);
     }
     static struct scenario s;
-    s = (struct scenario){.file = path, .engine = engine_create()};
+    memset(&s, 0,
+           sizeof s); /* Without optimization, a compound literal would overflow the stack. */
+    s.file = path;
+    s.engine = engine_create();
     char line[LINE_SIZE];
     while (fgets(line, sizeof line, f) != NULL) {
         s.line++;
