@@ -14,6 +14,10 @@
 
 #define DETAIL_SIZE (160 + 2 * MONEY_TEXT_SIZE)
 
+static constexpr char LOWER_WITHOUT_TIME[] =
+    "This total is lower than the recorded one, which stays. If money has come back, send `as_of` "
+    "with both totals.";
+
 /* A refund and a lost chargeback of one payment: the difference stands in no order. Not so if the money was
  * reported anew: then the order may cost less than came. Nor if not all is back: then this is an old report, told late. */
 static bool is_too_much(const struct command *c, const struct reply *r)
@@ -30,6 +34,13 @@ static bool may_have_failed(const struct command *c, uint32_t format)
     return !format_has_rule(format, RULE_FAILED_REFUND_STAYS_OWED) &&
            !str_equal(c->payment_refunded.reason, STR_LITERAL("chargeback")) &&
            !str_equal(c->payment_refunded.reason, STR_LITERAL("withdrawn"));
+}
+
+/* Without a time, a total that is lower than the recorded one counts as an older report that has arrived late. */
+static bool is_lower_without_time(const struct command *c, const struct reply *r)
+{
+    return c->payment_refunded.as_of_ms == 0 && c->payment_refunded.amount < r->refunded_amount &&
+           strcmp(c->payment_refunded.currency, r->currency) == 0;
 }
 
 /* What somebody should know of a refund that was recorded; returns false when there is nothing. Programs read the amounts
@@ -60,6 +71,10 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
                  money_format(r->amount, r->currency, all));
         return true;
     }
+    if (is_lower_without_time(c, r)) {
+        snprintf(out, DETAIL_SIZE, "%s", LOWER_WITHOUT_TIME);
+        return true;
+    }
     if (!is_too_much(c, r)) {
         return false;
     }
@@ -76,6 +91,13 @@ static bool explain_refunded(const struct command *c, const struct reply *r, boo
 
 static void answer_refunded(struct exchange *x, const struct command *c, const struct reply *r)
 {
+    if (is_lower_without_time(c, r) &&
+        str_equal(c->payment_refunded.reason, STR_LITERAL("withdrawn"))) {
+        log_warn("payment %.*s: a refund was withdrawn without as_of, so it stays recorded",
+                 (int)c->payment_refunded.payment.len, c->payment_refunded.payment.ptr);
+        payment_ignore(x, "UNREADABLE", LOWER_WITHOUT_TIME);
+        return;
+    }
     bool listed = r->detail == SUBJECT_PAYMENT;
     bool left = listed && (r->flags & REPLY_RETURNED) == 0;
     char detail[DETAIL_SIZE];

@@ -28,7 +28,11 @@ def test_parts():
     assert first == {"outcome": "refunded", "payment_id": "ch1", "order_id": ann, "status": "paid", "refunded_amount": 500,
                      "currency": "EUR", "currency_decimals": 2}, first
     assert refunded("e2", "ch1", 500, ann, reason="scratch") == first
-    assert refunded("e3", "ch1", 200) == first  # older, and found without the order
+    older = refunded("e3", "ch1", 200)  # It is found without the order.
+    assert "lower than the recorded one, which stays" in older.pop("detail") and older == first, older
+    undated = refunded("e3w", "ch1", 200, reason="withdrawn")
+    assert (undated["outcome"], undated["reason"]) == ("ignored", "UNREADABLE") and "as_of" in undated["detail"], undated
+    assert refunded("e2w", "ch1", 500, ann, reason="withdrawn") == first  # A shop can have its own use for this word.
     http("POST", f"/v1/orders/{ann}/refund", {"amount": 300}, key="shop-1")
     assert refunded("e4", "ch1", 800)["refunded_amount"] == 800
     assert stock() == before

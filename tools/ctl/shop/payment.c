@@ -107,6 +107,10 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
     if (command.payment_refunded.amount == 0 && !ctl_given(ctl, "as-of")) {
         return ctl_usage(ctl, "--total 0 needs --as-of");
     }
+    if (str_equal(command.payment_refunded.reason, STR_LITERAL("withdrawn")) &&
+        !ctl_given(ctl, "as-of")) {
+        return ctl_usage(ctl, "--reason withdrawn needs --as-of");
+    }
     struct reply reply;
     enum ctl_exit rv =
         ctl_resolve_time(ctl, ctl_value(ctl, "as-of"), &command.payment_refunded.as_of_ms);
@@ -121,6 +125,10 @@ enum ctl_exit payment_refunded_run(struct ctl *ctl)
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv != CTL_OK) {
         return rv;
+    }
+    if (!ctl_given(ctl, "as-of") && command.payment_refunded.amount < reply.refunded_amount) {
+        ctl_say("this total is lower than the recorded one, which stays. If money has come back, "
+                "report both totals with --as-of");
     }
     if (reply.failed_amount > 0) {
         char money[MONEY_TEXT_SIZE];
