@@ -144,6 +144,9 @@ static void write_order(struct engine *e, const struct order_view *q, uint32_t s
     }
     write_refunded(e, q, slot);
     write_shipped(e, q, slot);
+    if (q->has_platform_refund) {
+        edit_details(e, slot)->has_platform_refund = 1;
+    }
     order_texts_set(e, slot, q->texts);
     order_set_links(e, slot, q->replaces, q->replaced_by);
     if (q->exchanges_closed) {

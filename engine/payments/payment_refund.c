@@ -24,6 +24,7 @@
 #include "engine/orders/idempotency.h"
 #include "engine/orders/order.h"
 #include "engine/orders/order_archive.h"
+#include "engine/orders/order_details.h"
 #include "engine/orders/order_settle.h"
 #include "engine/payments/payment_part.h"
 #include "engine/payments/payment_progress.h"
@@ -138,7 +139,13 @@ static enum result refund_up_to(struct engine *e, uint32_t slot, int64_t total,
     }
     refund.order_refund.amount = late ? 0 : total - before;
     enum result result = order_refund_by_platform(e, &refund, r);
-    return result == RESULT_ORDER_OUTDATED ? refund_money_only(e, slot, &refund, r) : result;
+    if (result == RESULT_ORDER_OUTDATED) {
+        result = refund_money_only(e, slot, &refund, r);
+    }
+    if (result == RESULT_OK && rule_in_force(e, RULE_LOOSE_REFUNDS_NEED_AMOUNT)) {
+        edit_details(e, slot)->has_platform_refund = 1;
+    }
+    return result;
 }
 
 enum result payment_refund_paid(struct engine *e, uint32_t order, int64_t total, struct reply *r)

@@ -3,7 +3,9 @@
  *     omitted    by default                    refused if the request gives back
  *     shipped    takes unshipped units first   a part of an order line that has shipped and unshipped units
  *     restock    an exchange restocks          shipped units, which their buyer may still have
- *     restock    a refund writes off           unshipped units, which are on the shelf or have not arrived */
+ *     restock    a hand-over restocks          more units than it takes, which their owner may expect to keep
+ *     restock    a refund writes off           unshipped units, which are on the shelf or have not arrived
+ *     additional adds to earlier refunds       only money, which the platform may have returned and reported already */
 #include "engine/refunds/ambiguity.h"
 
 #include "engine/orders/demand.h"
@@ -78,7 +80,7 @@ static enum result check_restock(const struct engine *e, const struct command *c
 }
 
 enum result ambiguity_check_units(const struct engine *e, const struct command *c, uint32_t holder,
-                                  const struct plan *p, struct reply *r)
+                                  const struct plan *p, bool leaves_fewer, struct reply *r)
 {
     CHECK(c->kind == COMMAND_ORDER_REFUND || c->kind == COMMAND_ORDER_EXCHANGE);
     if ((c->omitted & COMMAND_FIELD_SHIPPED) != 0 &&
@@ -88,5 +90,25 @@ enum result ambiguity_check_units(const struct engine *e, const struct command *
     /* Only a paid order has units in the stock. */
     bool asks =
         (c->omitted & COMMAND_FIELD_RESTOCK) != 0 && order_at(e, holder)->status == ORDER_PAID;
-    return asks ? check_restock(e, c, p, r) : RESULT_OK;
+    if (!asks) {
+        return RESULT_OK;
+    }
+    return leaves_fewer ? refuse(r, AMBIGUOUS_HAND_OVER) : check_restock(e, c, p, r);
+}
+
+/* The platform's refunds name no units and are never goodwill, so they are a part of the unassigned money. */
+enum result ambiguity_check_repetition(const struct engine *e, const struct command *c,
+                                       struct order_pair pair, struct reply *r)
+{
+    if ((c->omitted & COMMAND_FIELD_ADDITIONAL) == 0 || c->order_refund.lines_count > 0 ||
+        c->order_refund.amount == 0 || order_details_at(e, pair.money)->has_platform_refund == 0) {
+        return RESULT_OK;
+    }
+    int64_t unassigned = unit_worth_of(e, pair, (const uint32_t[ORDER_LINES_MAX]){}).unassigned;
+    if (c->order_refund.amount > unassigned) {
+        return RESULT_OK;
+    }
+    r->refunded_amount = unassigned;
+    memcpy(r->currency, order_at(e, pair.money)->currency, sizeof r->currency);
+    return refuse(r, AMBIGUOUS_REPETITION);
 }

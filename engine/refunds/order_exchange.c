@@ -232,7 +232,8 @@ static enum result check_meaning(const struct engine *e, const struct exchange *
             }
         }
     }
-    return ambiguity_check_units(e, x->command, x->old, &p, r);
+    bool leaves_fewer = x->handed_over && x->q.units < x->q.held_units;
+    return ambiguity_check_units(e, x->command, x->old, &p, leaves_fewer, r);
 }
 
 /* Without restocking, only the units of SKUs that both orders have serve the new one. A kit that is gone has taken its parts. */

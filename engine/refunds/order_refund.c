@@ -515,7 +515,8 @@ static enum result refund(struct engine *e, const struct command *c, bool by_pla
         order_reply(order_at(e, slot), r);
         return RESULT_ORDER_OUTDATED;
     }
-    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK ||
+    if ((refusal = ambiguity_check_repetition(e, c, pair, r)) != RESULT_OK ||
+        (refusal = ambiguity_check_units(e, c, pair.units, &p, false, r)) != RESULT_OK ||
         (refusal = plan_check_amount(e, &p, pair, r)) != RESULT_OK) {
         return refusal;
     }

@@ -100,7 +100,7 @@ enum result order_restock(struct engine *e, const struct command *c, uint32_t sl
         order_reply(order_at(e, slot), r);
         return RESULT_ORDER_OUTDATED;
     }
-    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, r)) != RESULT_OK) {
+    if ((refusal = ambiguity_check_units(e, c, pair.units, &p, false, r)) != RESULT_OK) {
         return refusal;
     }
     bool may_be_shipped = order_has_shipped(e, pair.units) || c->order_refund.shipped_first;

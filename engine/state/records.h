@@ -490,7 +490,8 @@ struct order_details {
     /* Since format 8: */
     uint8_t has_goodwill;  /* 1: see order_hold.goodwill_amount */
     uint8_t has_strike_id; /* 1: order_payment.strike is unique in the cluster */
-    uint8_t unused;
+    /* Since format 10. 1: the platform has reported a refund that the shop had not recorded. */
+    uint8_t has_platform_refund;
     uint8_t reference_size;
     char reference[REFERENCE_SIZE_MAX];
 };

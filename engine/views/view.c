@@ -211,6 +211,7 @@ static void view_order(const struct engine *e, uint32_t slot, struct order_view 
     out->refunded_amount = o->amount - (refunded ? 0 : order_money_held(e, slot));
     bool restockable =
         (o->marks & ORDER_UNITS_CONSUMED) != 0 && rule_in_force(e, RULE_WRITE_OFFS_CAN_RESTOCK);
+    out->has_platform_refund = order_details_at(e, slot)->has_platform_refund != 0;
     out->written_off_event = restockable ? order_shelf_at(e, slot)->written_off_event : 0;
     uint32_t shipped[ORDER_LINES_MAX];
     order_get_shipped(e, slot, shipped);

@@ -26,7 +26,8 @@ enum {
     HEAD_OVERSOLD = 64,
     HEAD_MORE = 128 /* a second mask follows, whose bits are those of enum command_field */
 };
-constexpr uint32_t HEAD_MORE_KNOWN = COMMAND_FIELD_RESTOCK | COMMAND_FIELD_SHIPPED;
+constexpr uint32_t HEAD_MORE_KNOWN =
+    COMMAND_FIELD_RESTOCK | COMMAND_FIELD_SHIPPED | COMMAND_FIELD_ADDITIONAL;
 _Static_assert(COMMAND_KIND_MAX < KIND_HAS_CONDITION, "kinds leave room for these bits");
 
 static void code_recovery_fields(struct codec *c, struct command *p, uint8_t mask)

@@ -100,7 +100,11 @@ static inline bool author_is_known(const struct command_author *a)
 }
 
 /* Optional fields of a request that can decide what it means. */
-enum command_field : uint8_t { COMMAND_FIELD_RESTOCK = 1, COMMAND_FIELD_SHIPPED = 2 };
+enum command_field : uint8_t {
+    COMMAND_FIELD_RESTOCK = 1,
+    COMMAND_FIELD_SHIPPED = 2,
+    COMMAND_FIELD_ADDITIONAL = 4, /* of a refund without units; the body has no such field */
+};
 
 struct command {
     enum command_kind kind;

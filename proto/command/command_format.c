@@ -29,6 +29,7 @@ enum checker { BOTH, LEADER };
     TABLE(IS(LIMITS_RAISE),    BOTH,               limits_format(&c->limits_raise)) \
     /*    command                checker format, if it has this */ \
     FIELD(true,                  BOTH,  10, c->omitted != 0) \
+    FIELD(IS(ORDER_RECALL),      BOTH,  10, RECALLED->status != ORDER_NONE && RECALLED->has_platform_refund) \
     FIELD(true,                  BOTH,   9, command_has_recovery_fields(c)) \
     FIELD(IS(ORDER_EXCHANGE),    BOTH,   9, c->order_exchange.accept_outdated) \
     FIELD(IS(ORDER_REFUND),      BOTH,   9, c->order_refund.accept_outdated) \

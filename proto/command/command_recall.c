@@ -32,7 +32,8 @@ bool command_recall_has_format_9(const struct order_view *q)
     for (uint32_t i = 0; i < q->lines_count && i < ORDER_LINES_MAX; i++) {
         has_shipped = has_shipped || q->lines[i].shipped > 0 || q->lines[i].consumed_shipped > 0;
     }
-    return q->status != ORDER_NONE && (has_shipped || q->written_off_event != 0);
+    return q->status != ORDER_NONE &&
+           (has_shipped || q->written_off_event != 0 || q->has_platform_refund);
 }
 
 static void code_recalled_shipments(struct codec *c, struct order_view *q)
@@ -44,6 +45,10 @@ static void code_recalled_shipments(struct codec *c, struct order_view *q)
         code_u32(c, &line->consumed_shipped, 0, line->consumed);
     }
     code_u64(c, &q->written_off_event, 0, q->status == ORDER_REFUNDED ? UINT64_MAX : 0);
+    if (CODE_MORE(c, q->has_platform_refund)) {
+        code_flag(c, &q->has_platform_refund);
+        code_only_if(c, q->has_platform_refund);
+    }
     code_only_if(c, command_recall_has_format_9(q));
 }
 
@@ -62,7 +67,7 @@ static bool has_rest(const struct order_view *q)
     return command_recall_has_format_5(q) || has_since_format_6(q);
 }
 
-/* What formats 5, 6, 8 and 9 add. */
+/* What formats 5, 6 and 8 to 10 add. */
 static void code_recalled_rest(struct codec *c, struct order_view *q)
 {
     code_u64(c, &q->paid_with, 0, UINT64_MAX);

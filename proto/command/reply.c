@@ -71,6 +71,8 @@ const char *ambiguity_field(uint32_t ambiguity)
         return "amount";
     case AMBIGUOUS_FALL:
         return "reason";
+    case AMBIGUOUS_REPETITION:
+        return "additional";
     default:
         return "restock";
     }

@@ -46,11 +46,13 @@ enum invalid_request {
 
 /* The detail of RESULT_AMBIGUOUS_REQUEST: what the request must state. Since format 10. The answer is not kept under the key. */
 enum ambiguity : uint8_t {
-    AMBIGUOUS_RETURN = 1,    /* `restock`: an exchange gives back shipped units */
-    AMBIGUOUS_UNSHIPPED = 2, /* `restock`: a refund gives back units that have not been shipped */
-    AMBIGUOUS_SHIPPED = 3,   /* `shipped`: the order line `line` has shipped and unshipped units */
-    AMBIGUOUS_AMOUNT = 4,    /* `amount`: an earlier refund may have been for these units */
-    AMBIGUOUS_FALL = 5,      /* `reason`: a lower total can be a won dispute or a failed refund */
+    AMBIGUOUS_RETURN = 1,     /* `restock`: an exchange gives back shipped units */
+    AMBIGUOUS_UNSHIPPED = 2,  /* `restock`: a refund gives back units that have not been shipped */
+    AMBIGUOUS_SHIPPED = 3,    /* `shipped`: the order line `line` has shipped and unshipped units */
+    AMBIGUOUS_AMOUNT = 4,     /* `amount`: an earlier refund may have been for these units */
+    AMBIGUOUS_FALL = 5,       /* `reason`: a lower total can be a won dispute or a failed refund */
+    AMBIGUOUS_HAND_OVER = 6,  /* `restock`: the new owner gets fewer units than the order has */
+    AMBIGUOUS_REPETITION = 7, /* `additional`: the platform may have reported this refund already */
 };
 /* Returns the name of the field that settles the ambiguity. */
 const char *ambiguity_field(uint32_t ambiguity);

@@ -65,6 +65,7 @@ RETRY_BY_HAND = RETRY._replace(value="")
 
 SHOW_UNPAID = "holdfastctl order get {order_id}: it is waiting for payment"
 BOOK_UNITS = "Book a delivery with an adjustment, or else count the shelf with these units. Then repeat this request."
+IS_ABOUT_UNASSIGNED = "r->detail == AMBIGUOUS_AMOUNT || r->detail == AMBIGUOUS_REPETITION"
 SHOW_ORDER = "holdfastctl order get ORDER"
 
 USER_LIMITS = {
@@ -509,16 +510,30 @@ STATE = (
                      "key."),
     Problem("AMBIGUOUS_REQUEST", 409, "The request has two meanings", result=49,
             fields=(Field("field", "string", "ambiguity_field(r->detail)",
-                          about="what the request must state: `restock`, `shipped`, `amount` or `reason`"), LINE,
+                          about="what the request must state: `restock`, `shipped`, `amount`, `additional` or `reason`"),
+                    LINE,
                     Field("amount", "integer", "r->amount", "r->detail == AMBIGUOUS_AMOUNT", "what was paid for the units"),
-                    Field("unassigned_amount", "integer", "r->refunded_amount", "r->detail == AMBIGUOUS_AMOUNT",
+                    Field("unassigned_amount", "integer", "r->refunded_amount", IS_ABOUT_UNASSIGNED,
                           "the refunded money that belongs to no units and is not goodwill"),
-                    CURRENCY._replace(when="r->detail == AMBIGUOUS_AMOUNT")),
+                    CURRENCY._replace(when=IS_ABOUT_UNASSIGNED)),
             cases={
                 "r->detail == AMBIGUOUS_FALL":
                     Says("The lower total can be a won dispute or a failed refund.",
                          "Send the `reason` `chargeback` if the money is yours again, or `refund` if you still owe it.",
                          "add --reason chargeback if the money is yours again, or --reason refund if you still owe it"),
+                "r->detail == AMBIGUOUS_REPETITION":
+                    Says("The payment platform has reported a refund of this order, which may be the same one.",
+                         "If it is, send nothing, because it is recorded already. If the buyer is to get this amount as "
+                         "well, send `additional: true`.",
+                         "if it is, do nothing, because it is recorded already; if the buyer is to get this amount as well, "
+                         "add --additional"),
+                "r->detail == AMBIGUOUS_HAND_OVER":
+                    Says("The previous owner keeps nothing after a hand-over, so the units that the new owner does not get "
+                         "would be refunded. An order cannot be split.",
+                         "Leave out `lines` to hand over all units. To refund the others, send `restock: true` to put them "
+                         "on sale again, or `restock: false` to write them off.",
+                         "leave out --line to hand over all units; to refund the others, add --restock to put them on sale "
+                         "again, or --no-restock to write them off"),
                 "r->detail == AMBIGUOUS_UNSHIPPED && r->amount > 0":
                     Says("This amount is all that the order has left, so the refund also gives back units that are not recorded "
                          "as shipped.",

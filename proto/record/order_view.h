@@ -52,6 +52,8 @@ struct order_view {
     uint64_t strike_id;       /* of the strike that its expiry earned; 0: none, or taken back */
     /* Since format 9, only for a recall: the sequence of the refund that wrote off `consumed`; 0: none, or unknown. */
     uint64_t written_off_event;
+    /* Since format 10, only for a recall: the platform has reported a refund that the shop had not recorded. */
+    bool has_platform_refund;
     uint64_t created_index, changed_index;
     uint32_t lines_count;
     struct line_view

@@ -24,6 +24,7 @@
 #include "engine/state/status.h"
 #include "engine/views.h"
 #include "proto/command/command.h"
+#include "proto/format_rules.h"
 #include "proto/record/order_id.h"
 #include "server/group/user_totals.h"
 #include "storage/postgres/reader/archive.h"
@@ -259,6 +260,9 @@ static bool make_command(const struct recall *x, const struct archive_answer *an
         return true;
     }
     *o = answer->orders[0];
+    if (!format_has_rule(engine_format(x->owner->group->engine), RULE_LOOSE_REFUNDS_NEED_AMOUNT)) {
+        o->has_platform_refund = false;
+    }
     if (o->status != ORDER_PAID && o->status != ORDER_REFUND_DUE) {
         o->refunded_amount = 0;
     }

@@ -251,6 +251,9 @@ void make_refund(struct generator *g, struct command *c)
 {
     fill_refund(g, c);
     omit_defaults(g, c, !c->order_refund.restock, c->order_refund.shipped_first);
+    if (c->order_refund.lines_count == 0 && c->order_refund.amount > 0 && uses(g, 10, 2)) {
+        c->omitted |= COMMAND_FIELD_ADDITIONAL;
+    }
 }
 
 /* The order lines of the order, some with another SKU or quantity, and sometimes one more or one less. */

@@ -61,6 +61,13 @@ static void follow_shipments(const struct scenario *s, const struct event_view *
     }
 }
 
+static bool is_platform_refund(const struct scenario *s, const struct event_view *v)
+{
+    bool is_refund = v->kind == EVENT_ORDER_REFUNDED || v->kind == EVENT_ORDER_PARTIALLY_REFUNDED;
+    return is_refund && v->refund.amount > 0 && str_equal(v->by, STR_LITERAL("platform")) &&
+           engine_format(s->engine) >= 10;
+}
+
 void scenario_archive_events(struct scenario *s)
 {
     static struct event_view v;
@@ -101,6 +108,7 @@ void scenario_archive_events(struct scenario *s)
             row->lines[i].consumed = same_units ? before.lines[i].consumed : consumed_by(s, &v, i);
         }
         follow_shipments(s, &v, &before, row);
+        row->has_platform_refund = before.has_platform_refund || is_platform_refund(s, &v);
         for (uint32_t i = 0; i < v.order.extras.count; i++) {
             row->extras.items[i].label = keep_text(a, v.order.extras.items[i].label);
         }

@@ -354,7 +354,8 @@ static void read_key(struct scenario *s, struct command *c)
     const char *omitted = word_option(s, "omit");
     if (omitted != nullptr) {
         c->omitted = (strstr(omitted, "restock") != nullptr ? COMMAND_FIELD_RESTOCK : 0) |
-                     (strstr(omitted, "shipped") != nullptr ? COMMAND_FIELD_SHIPPED : 0);
+                     (strstr(omitted, "shipped") != nullptr ? COMMAND_FIELD_SHIPPED : 0) |
+                     (strstr(omitted, "additional") != nullptr ? COMMAND_FIELD_ADDITIONAL : 0);
     }
     c->is_booked = word_option_number(s, "booked", 0) != 0;
     int64_t oversold = word_option_number(s, "oversold", -1);

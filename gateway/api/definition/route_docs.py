@@ -243,9 +243,10 @@ ORDERS = {
         [sets this field](../guides/exchanges.md#close-an-order-before-you-ship-it) to `true` or `false` with
         `PATCH /v1/orders/{order}`. Responses omit it while it is false. A [shipment](routes.md#ship-an-order) sets it too.
 
-        An exchange that gives back shipped units must state `restock`, and one that gives back a part of a partly shipped order
-        line must state `shipped`. Otherwise it is refused with [`AMBIGUOUS_REQUEST`](problems.md#ambiguous-request). Shipped
-        units that stay in the new order stay shipped. A user gives back only unshipped units, and needs neither field.
+        An exchange must state `restock` if it gives back shipped units, or hands over fewer units than a paid order has. One that
+        gives back a part of a partly shipped order line must state `shipped`. Otherwise it is refused with
+        [`AMBIGUOUS_REQUEST`](problems.md#ambiguous-request). Shipped units that stay in the new order stay shipped. A user gives
+        back only unshipped units, and needs neither field.
         """,
         problems="NOT_FOUND (order); for users FORBIDDEN, EXCHANGE_NOT_ALLOWED and SALE_PAUSED; PAYMENT_PENDING, "
                  "ORDER_NOT_EXCHANGEABLE (status, no units), ORDER_OUTDATED, NOT_FOUND (SKU), "
@@ -269,6 +270,8 @@ ORDERS = {
           with `REFUND_TOO_LARGE`.
         - [After a refund without units](payment-rules.md#after-a-refund-without-units) that was not marked as
           [`goodwill`](../guides/refunds.md#goodwill), a refund of some units must state `amount`.
+        - An `amount` without `lines` must state `additional` if the payment platform may have
+          [reported the same refund](../guides/refunds.md#refunds-that-your-shop-starts) already.
         - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
           and `received`. Units that are `missing` or have not arrived do not reduce `received`.
         - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a

@@ -566,7 +566,8 @@ SCHEMAS: dict[str, Schema] = {
         "waive_difference": field(FLAG,
                                   "accepts units that cost more than those of a paid order, without a charge", default=False),
         "restock": field(FLAG, "`true` puts the units that a paid order gives back on sale again, and `false` writes them off. "
-                               "It is required for shipped units, and otherwise `true` by default"),
+                               "It is required for shipped units, and for a hand-over of fewer units than the order has. "
+                               "Otherwise it is `true` by default"),
         "shipped": SHIPPED_FIRST,
         "accept_outdated": ACCEPT_OUTDATED,
     }, "send `lines`, `user_id` or both") |
@@ -595,6 +596,8 @@ SCHEMAS: dict[str, Schema] = {
         "shipped": SHIPPED_FIRST,
         "goodwill": field(FLAG, "the refund pays for no units, so it does not affect a later return or exchange, as long as "
                                 "enough of the payment remains. It needs `amount`, and cannot have `lines`", default=False),
+        "additional": field(FLAG, "confirms that an `amount` without `lines` is not a refund that the payment platform has "
+                                  "reported already. It is required only if it could be one", default=False),
         "accept_outdated": ACCEPT_OUTDATED,
         "reason": REASON,
     }),

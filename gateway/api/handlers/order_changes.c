@@ -337,6 +337,11 @@ static void read_refund(struct json_fields *f, struct command *c)
     c->order_refund.no_money = has_amount && c->order_refund.amount == 0;
     read_unit_fields(f, c, &c->order_refund.restock, &c->order_refund.shipped_first);
     json_read_bool(f, "goodwill", false, &c->order_refund.goodwill);
+    bool is_additional = false;
+    json_read_bool(f, "additional", false, &is_additional);
+    if (has_amount && !has_lines && !is_additional) {
+        c->omitted |= COMMAND_FIELD_ADDITIONAL;
+    }
     json_read_bool(f, "accept_outdated", false, &c->order_refund.accept_outdated);
     json_read_text(f, "reason", false, REASON_SIZE_MAX, &c->order_refund.reason);
     json_read_end(f);

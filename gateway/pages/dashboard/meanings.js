@@ -58,6 +58,12 @@ async function askForAmount(problem, { left, decimals, sum }) {
     return answer ? { amount: parseAmount(answer, decimals) } : null
 }
 
+async function askForAdditional(problem, amount, { sum }) {
+    const text = `The buyer has already got ${sum(problem.unassigned_amount)} back in refunds that named no units, at least partly ` +
+        "at the payment platform. If your refund is one of those, it is recorded already, so go back."
+    return await confirm("Is this a further refund?", text, `Refund another ${sum(amount)}`) ? { additional: true } : null
+}
+
 /* As change(), for a refund or an exchange. money: {left, decimals, sum}, if the request can have an amount. */
 export function changeUnits(action, path, body, money) {
     const hasChanged = "The order's shipments have changed since it was displayed."
@@ -68,6 +74,9 @@ export function changeUnits(action, path, body, money) {
         return restock && { ...which, ...restock }
     }
     const questions = { shipped: askForShipped, restock: () => askForRestock(hasChanged) }
-    if (money) questions.amount = problem => askForAmount(problem, money)
+    if (money) {
+        questions.amount = problem => askForAmount(problem, money)
+        questions.additional = problem => askForAdditional(problem, body.amount, money)
+    }
     return change(action, path, body, { questions })
 }

@@ -395,6 +395,15 @@ for (const format of ["the format of a new cluster", "the newest format"]) {
             assert.deepEqual(await refundsOf(unmarked), [10_000, 2000])
         })
 
+        if (format === "the newest format") test("an amount that Stripe has already refunded is not paid again unasked", async () => {
+            const purchase = await buy(await shop.createSale())
+            purchase.checkout.paymentMade().refund(2000)
+            await shop.idle()
+            assert.match(await questionOn(purchase.order, "refund-part", { amount: "20" }), /^20.00 EUR was refunded.*do nothing/)
+            await support.act(purchase.order, "refund-part", { amount: "20", additional: "on" })
+            assert.deepEqual(await refundsOf(purchase), [2000, 2000])
+        })
+
         test("support sees what was deducted because goodwill has used up the payment", async () => {
             const purchase = await buy(await shop.createSale(), {}, { 42: 2 })
             await support.act(purchase.order, "refund-part", { amount: "200", goodwill: "on" })

@@ -22,6 +22,8 @@ export type Ambiguity =
     | { field: "shipped", line: number }
     /** `amount` was paid for the units. `unassigned_amount` was refunded earlier, belongs to no units and is not goodwill. */
     | { field: "amount", amount: number, unassigned_amount: number, currency: string }
+    /** The payment platform has reported a refund that may be this one. It is a part of `unassigned_amount`. */
+    | { field: "additional", unassigned_amount: number, currency: string }
 
 /** Whether the request has two meanings. Nothing was changed. Repeat it with the field that `problem.field` names. */
 export function isAmbiguous(error: unknown): error is HoldfastError & { code: "AMBIGUOUS_REQUEST", problem: Ambiguity } {

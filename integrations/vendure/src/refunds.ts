@@ -50,6 +50,6 @@ export async function reportRefunds(holdfast: Holdfast, order: Order, reservatio
     if (shipped.length > 0 && sold.status === "paid") await refund({ lines: shipped, shipped: true, restock: false, ...cancellation })
     const amount = missingAmount(order, sold)
     // The last money takes the units with it. They stay off sale until staff cancel them in Vendure.
-    if (amount > 0) await refund({ amount, restock: false, reason: "refunded in Vendure" })
+    if (amount > 0) await refund({ amount, additional: true, restock: false, reason: "refunded in Vendure" })
     return sold
 }

@@ -124,7 +124,7 @@ int archive_create(const struct archive_config *config, struct archive **archive
 /* How much is read of a refunded order. Each level includes those before it. */
 enum archive_detail {
     DETAIL_CONSUMED, /* line_view.consumed */
-    DETAIL_SHELF,    /* consumed_shipped and written_off_event */
+    DETAIL_SHELF,    /* consumed_shipped, written_off_event and has_platform_refund */
 };
 
 /* Asks for one order. persisted: the database has all events of the order's shard up to this

@@ -14,6 +14,7 @@ enum archive_column {
     COLUMN_PAID_ORDER,
     COLUMN_ID,
     COLUMN_WRITTEN_OFF_EVENT,
+    COLUMN_HAS_PLATFORM_REFUND,
     COLUMN_PAYMENT, /* id of the one that the order was paid with. Only a list by payment has it */
     COLUMN_LINES, /* for each order line: its numbers, each with a comma, then its SKU and a line feed */
     COLUMN_EXTRAS,

@@ -129,6 +129,7 @@ static bool read_order(const PGresult *rows, int row, struct order_view *o, char
                     archive_keep_text(rows, row, COLUMN_EXTRAS, at), may_be_escaped, &o->extras);
     o->id = number(rows, row, COLUMN_ID);
     o->written_off_event = number(rows, row, COLUMN_WRITTEN_OFF_EVENT);
+    o->has_platform_refund = number(rows, row, COLUMN_HAS_PLATFORM_REFUND) != 0;
     o->payment = archive_keep_text(rows, row, COLUMN_PAYMENT, at);
     int column = COLUMN_FIELDS;
     for (size_t i = 1; i < record_order.count; i++) {

@@ -42,6 +42,12 @@
     " ORDER BY sequence DESC OFFSET 1 LIMIT 1), 0) GROUP BY s.sku) t) END AS units OFFSET 0) h"    \
     " ON true"
 
+/* Whether the platform has reported a refund that the shop had not recorded. OFFSET 0: by the index of orders. */
+#define PLATFORM_REFUND_SQL                                                                        \
+    "CASE WHEN o.refunded_amount > 0 THEN (SELECT count(*)"                                        \
+    " FROM (SELECT * FROM holdfast.refunds WHERE order_id = o.id OFFSET 0) f"                      \
+    " WHERE f.refunded_by = 'platform' AND f.amount > 0) END"
+
 /* A list does not join the payments. The argument is the order's shard. */
 #define OUTCOME_SQL                                                                                \
     "(SELECT outcome FROM holdfast.payments WHERE order_id = o.id AND shard = %s"                  \
@@ -82,7 +88,7 @@ static void put_order_query(const struct archive_question *q, const char *id, co
                  "SELECT (SELECT replace(cluster_id::text, '-', '') FROM holdfast.cluster),"
                  " (SELECT sequence FROM " ARCHIVE_WATERMARK " WHERE shard = %s), 1, 0, 0, 0,"
                  " o.id, %s, p.payment_id, (SELECT string_agg(",
-                 shard, q->with_shelf ? WRITE_OFF_EVENT_SQL : "0");
+                 shard, q->with_shelf ? WRITE_OFF_EVENT_SQL ", " PLATFORM_REFUND_SQL : "0, 0");
     put_line("c.units ->> l.sku", q->with_shelf ? "h.units ->> l.sku" : "0", sql);
     text_appendf(sql,
                  ", '' ORDER BY l.line) FROM holdfast.order_lines l"
@@ -355,7 +361,7 @@ static void put_list_query(const struct archive_question *q, struct text *sql)
     } else {
         text_appendf(sql, " 0");
     }
-    text_appendf(sql, ", r.id, 0, %s, ", is_by_payment(q) ? "r.payment_id" : "NULL");
+    text_appendf(sql, ", r.id, 0, 0, %s, ", is_by_payment(q) ? "r.payment_id" : "NULL");
     put_line("r.consumed", "0", sql);
     put_fields(sql);
     text_appendf(sql, " FROM (SELECT 1) AS always LEFT JOIN (");

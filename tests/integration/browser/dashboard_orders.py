@@ -307,6 +307,16 @@ def check_two_meanings(driver, c):
     assert not (found := axe.findings(driver) if axe.is_there() else []), found
     field.send_keys("0" + Keys.ENTER)
     expect_caps("No money goes back", 15, 1)
+
+    order = c.ctl_json("order", "place", "shop", "--user", "lou", "--line", "cap=2", "--price", "cap=30.00")["order_id"]
+    c.ctl("order", "pay", order, "--idempotency-key", "ch_caps")
+    c.ctl("payment", "refunded", "ch_caps", "--order", order, "--total", "5.00", "--currency", "EUR")
+    look_up(driver, order, "paid")
+    choose(driver, "Refund…", "0", "5")
+    confirm(driver, "Refund €5.00")
+    eventually(driver, lambda: text_of(driver, ".ask h2") == "Is this a further refund?", "the refund is counted twice")
+    confirm(driver, "Refund another €5.00")
+    expect_caps("Now refund €5.00", 13, 1)
     check_log(driver, "status of 409")
 
 

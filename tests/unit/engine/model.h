@@ -163,6 +163,7 @@ struct model_order {
         int64_t price;
     } lines[ORDER_LINES_MAX];
     uint64_t written_off_event; /* the first event since its units were written off */
+    bool has_platform_refund;   /* since format 10: one that the shop had not recorded */
     bool ended_unstocked;       /* in a rehearsal of format 6, its last refund wrote units off */
     int64_t amount, refunded, created, pay_by, changed, due;
     ORDER_TEXT_MEMBERS; /* constants of the generator's */

@@ -166,6 +166,7 @@ enum result model_order_recall(struct model *m, const struct command *c, struct 
     model_payment_recalled(m, order, q->payment);
     o->last_event = 0;
     o->written_off_event = q->written_off_event;
+    o->has_platform_refund = q->has_platform_refund;
     o->slot = model_slot_take(&m->order_slots);
     o->due = model_retention_end(m, o->sale, m->time);
     if (model_predates_loss(m, o->id) && o->due > m->time + 5000) {

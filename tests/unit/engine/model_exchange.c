@@ -314,7 +314,18 @@ static enum result check_user(struct model *m, const struct exchange *x, struct 
         uint32_t wanted = model_units_held(o, old->lines[i].sku, &price);
         given[i] = held > wanted ? held - wanted : 0;
     }
-    if (!x->by_buyer && model_check_meaning(m, x->command, old, given, r) != RESULT_OK) {
+    struct reply asked = *r;
+    bool is_ambiguous =
+        !x->by_buyer && model_check_meaning(m, x->command, old, given, &asked) != RESULT_OK;
+    if (!x->by_buyer && x->handed_over && old->status == ORDER_PAID &&
+        (x->command->omitted & COMMAND_FIELD_RESTOCK) != 0 &&
+        model_order_units(o) < model_order_units(old) &&
+        !(is_ambiguous && asked.detail == AMBIGUOUS_SHIPPED)) {
+        r->detail = AMBIGUOUS_HAND_OVER;
+        return RESULT_AMBIGUOUS_REQUEST;
+    }
+    if (is_ambiguous) {
+        *r = asked;
         return RESULT_AMBIGUOUS_REQUEST;
     }
     if (m->format >= 7 && x->by_buyer && adds_gifts(m, x) &&

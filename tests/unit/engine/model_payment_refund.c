@@ -147,6 +147,9 @@ static enum result refund_order(struct model *m, int order, int64_t total, struc
         r->refunded_amount = total;
         result = RESULT_OK;
     }
+    if (result == RESULT_OK && m->format >= 10) {
+        m->orders[order].has_platform_refund = true;
+    }
     sign_events(m, events);
     return result;
 }

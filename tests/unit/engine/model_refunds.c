@@ -170,6 +170,22 @@ static enum result check_amount(struct model *m, struct model_pair pair, const s
     return RESULT_AMBIGUOUS_REQUEST;
 }
 
+/* An amount alone is refused while the platform's refunds may include it. */
+static enum result check_repetition(struct model *m, const struct command *c,
+                                    struct model_pair pair, struct reply *r)
+{
+    const struct model_order *money = &m->orders[pair.money];
+    int64_t amount = c->order_refund.lines_count == 0 ? c->order_refund.amount : 0;
+    if ((c->omitted & COMMAND_FIELD_ADDITIONAL) == 0 || !money->has_platform_refund ||
+        amount == 0 || amount > model_balance(m, money, &m->orders[pair.units])) {
+        return RESULT_OK;
+    }
+    r->detail = AMBIGUOUS_REPETITION;
+    r->refunded_amount = model_balance(m, money, &m->orders[pair.units]);
+    memcpy(r->currency, money->currency, 4);
+    return RESULT_AMBIGUOUS_REQUEST;
+}
+
 static enum result make_plan(struct model *m, const struct command *c, struct model_pair pair,
                              struct plan *p, struct reply *r)
 {
@@ -426,7 +442,8 @@ enum result model_order_refund(struct model *m, const struct command *c, struct 
         !c->order_refund.accept_outdated && plan_units(&p) > 0) {
         return model_refuse_outdated(m, o, r);
     }
-    if ((refusal = model_check_meaning(m, c, holder, p.units, r)) != RESULT_OK ||
+    if ((refusal = check_repetition(m, c, pair, r)) != RESULT_OK ||
+        (refusal = model_check_meaning(m, c, holder, p.units, r)) != RESULT_OK ||
         (refusal = check_amount(m, pair, &p, r)) != RESULT_OK) {
         return refusal;
     }

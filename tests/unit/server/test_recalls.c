@@ -38,10 +38,18 @@ static struct {
     uint8_t bytes[COMMAND_SIZE_MAX];
 } proposed;
 
+static uint32_t format;
+
 uint64_t engine_index(const struct engine *e)
 {
     (void)e;
     return applied;
+}
+
+uint64_t engine_format(const struct engine *e)
+{
+    (void)e;
+    return format;
 }
 
 uint64_t engine_events_acked(const struct engine *e, uint32_t shard)
@@ -175,6 +183,7 @@ static int set_up(void **state)
     f->group.archive = (struct archive *)(void *)f;
     f->recalls = recalls_create(&f->group);
     applied = 20;
+    format = 10;
     in_memory = asked.count = proposed.count = 0;
     has_every_order = can_evict = is_archived = false;
     room = UINT32_MAX;
@@ -214,6 +223,7 @@ static void answer(enum archive_outcome outcome)
         .status = ORDER_PAID,
         .currency = "EUR",
         .amount = 30,
+        .has_platform_refund = true,
         .lines_count = 1,
         .lines = {{.sku = STR_LITERAL("A"), .quantity = 3, .shipped = 2, .unit_price = 10}}};
     asked.cb(asked.ctx, a);
@@ -278,6 +288,18 @@ static void test_shipped_units_are_recalled(void **state)
     recalls_turn(f->recalls);
     answer(ARCHIVE_FOUND);
     assert_int_equal(proposed.command.order_recall.order.lines[0].shipped, 2);
+    assert_true(proposed.command.order_recall.order.has_platform_refund);
+}
+
+static void test_recall_fits_format_9(void **state)
+{
+    struct fixture *f = *state;
+    struct reply reply;
+    format = 9;
+    ask(f, &reply);
+    recalls_turn(f->recalls);
+    answer(ARCHIVE_FOUND);
+    assert_int_equal(command_format(&proposed.command), 9);
 }
 
 static void test_read_once_for_many(void **state)
@@ -624,6 +646,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_read_once_for_many, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_shipped_units_are_recalled, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_recall_fits_format_9, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_waiting_for_a_place, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_recall_begins_before_the_log, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_replays_and_notes_need_no_order, set_up, tear_down),

@@ -67,6 +67,13 @@ ${this.prompt(name)}${buttons}</fieldset>`
         return html`<label><input type="checkbox" name="${name}" ${checked && html`checked`}>${label}</label>`
     }
 
+    /** A checkbox that appears only after the question was asked. */
+    confirmation(name: string, label: string): Html | false {
+        const isTicked = this.refused && this.visit.field(name) !== ""
+        return (this.isAsked(name) || isTicked) && html`${this.prompt(name)}
+<label><input type="checkbox" name="${name}" ${isTicked && html`checked`}${this.focus(name)}>${label}</label>`
+    }
+
     /** With a `summary`, the form is collapsed. */
     render(button: string, fields?: Html, summary?: string): Html | undefined {
         if (!this.visit.staff.roles.includes(ACTIONS.get(this.action)!.role)) return undefined
@@ -186,13 +193,15 @@ ${form.input("reason", "Reason (optional)")}
 <small>If it is empty, the units' price is refunded, and with the last unit also charges such as delivery.</small>`,
     "", html`inputmode="decimal"`)
     const goodwill = part.checkbox("goodwill", "Goodwill: do not deduct this amount from a later return")
+    const additional = part.confirmation("additional", "The buyer is to get this amount as well")
     const hasUnits = units.length > 0
     const isMixed = shipped.size > 0 && unitsOf(order).some(({ sku, quantity }) => shipped.get(sku) !== quantity)
     const partQuestions = hasUnits && html`${shippedChoice(part, details)}${part.choice("restock", "Only if you refund units.")}`
     const allQuestions = hasUnits && all.choice("restock",
         isMixed ? "Only some were shipped. If the answer differs among them, refund each part separately." : "", html`required`)
     const rest = moneyOf(paid.amount - paid.refunded_amount, sale)
-    return html`${part.render("Refund this part", html`${units}${partQuestions}${amount}${goodwill}${common(part)}`, "Refund a part")}
+    const partFields = html`${units}${partQuestions}${amount}${goodwill}${additional}${common(part)}`
+    return html`${part.render("Refund this part", partFields, "Refund a part")}
 ${all.render(`Refund ${rest}`, html`${allQuestions}${common(all)}`, "Refund everything")}`
 }
 

@@ -21,7 +21,7 @@ export type Choice = keyof typeof CHOICES
 
 /** The form is shown again, with the message beside the field that lacks an answer. */
 export class Question extends Refusal {
-    constructor(readonly field: Choice | "amount", message: string) {
+    constructor(readonly field: Choice | "amount" | "additional", message: string) {
         super(message, 409)
     }
 }
@@ -52,4 +52,9 @@ export function askAmount({ sale }: OrderDetails, paid: number, unassigned: numb
     return new Question("amount", `${moneyOf(unassigned, sale)} was refunded earlier without naming units. Was that for these `
         + `units? If so, enter what is still due: ${moneyOf(Math.max(paid - unassigned, 0), sale)}. If not, enter what was paid `
         + `for them: ${moneyOf(paid, sale)}.`)
+}
+
+export function askAdditional({ sale }: OrderDetails, unassigned: number): Question {
+    return new Question("additional", `${moneyOf(unassigned, sale)} was refunded earlier without naming units, at least partly `
+        + "through Stripe's dashboard or a dispute. If your refund is one of those, it is recorded already, so do nothing.")
 }

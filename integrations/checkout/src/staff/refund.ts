@@ -11,7 +11,7 @@ import { Refusal } from "./input.js"
 import type { Visit } from "./layout.js"
 import { moneyOf, unitsOf, type OrderDetails } from "./orders.js"
 import { refuseRepetition } from "./owed.js"
-import { answerTo, askAmount, askRestock, askShipped, dividesShipment } from "./questions.js"
+import { answerTo, askAdditional, askAmount, askRestock, askShipped, dividesShipment } from "./questions.js"
 import { digest, refundVersion } from "./versions.js"
 
 type Part = Pick<Schemas["OrderRefund"], "lines" | "amount" | "goodwill">
@@ -76,7 +76,8 @@ function requestOf(visit: Visit, details: OrderDetails, part: Part): Schemas["Or
     const restock = answerTo(visit, "restock") ?? false
     if (part.lines) return { ...part, restock, shipped: answerTo(visit, "shipped") ?? details.shipped_at !== null, reason }
     // An amount that restocks is the whole rest, which holdfast takes without an amount.
-    return restock ? { restock, reason } : { ...part, restock, reason }
+    if (restock) return { restock, reason }
+    return { ...part, restock, reason, ...visit.field("additional") !== "" && { additional: true } }
 }
 
 export async function refund(visit: Visit, details: OrderDetails, part: Part): Promise<void> {
@@ -118,6 +119,7 @@ export async function refund(visit: Visit, details: OrderDetails, part: Part): P
         if (isAmbiguous(error) && error.problem.field === "amount") {
             throw askAmount(details, error.problem.amount, error.problem.unassigned_amount)
         }
+        if (isAmbiguous(error) && error.problem.field === "additional") throw askAdditional(details, error.problem.unassigned_amount)
         throw new Refusal(`Nothing was refunded. ${error.problem.detail ?? error.problem.title}`, 409)
     }
 }

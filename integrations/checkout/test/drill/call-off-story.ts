@@ -119,7 +119,7 @@ export class CallOffStory extends Story {
             "dispute": owed > 0 && this.waived === 0 && !this.isDisputed
                 && (() => payment.dispute(this.random() < 0.5 ? owed : Math.ceil(owed / 3))),
             "record again": canDecide && !this.isBlocked
-                && (() => drop.act("refund-part", { amount: (owed / 100).toFixed(2), restock: "off" })),
+                && (() => drop.act("refund-part", { amount: (owed / 100).toFixed(2), restock: "off", additional: "on" })),
             "waive": canDecide && (() => {
                 this.waived += owed
                 this.promised -= owed

@@ -42,7 +42,7 @@ export async function assertOutcome(shop: Shop, purchase: Pick<Purchase, "order"
 }
 
 export function recordRefund(shop: Shop, order: string, body: Schemas["OrderRefund"] = {}): Promise<Schemas["OrderRefunded"]> {
-    return shop.admin.call("refundOrder", { path: { order }, body: { restock: false, ...body } })
+    return shop.admin.call("refundOrder", { path: { order }, body: { restock: false, additional: true, ...body } })
 }
 
 export async function cancel(shop: Shop, order: string): Promise<void> {

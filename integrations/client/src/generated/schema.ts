@@ -1531,6 +1531,8 @@ export interface paths {
          *       with `REFUND_TOO_LARGE`.
          *     - After a refund without units (docs/reference/payment-rules.md) that was not marked as
          *       `goodwill` (docs/guides/refunds.md), a refund of some units must state `amount`.
+         *     - An `amount` without `lines` must state `additional` if the payment platform may have
+         *       reported the same refund (docs/guides/refunds.md) already.
          *     - With `"restock": true`, the units move from `sold` to `available`. Otherwise they are written off, which reduces `sold`
          *       and `received`. Units that are `missing` or have not arrived do not reduce `received`.
          *     - A refund of backorders, or of unshipped units in a shop that records shipments, must state `restock`. A refund of a
@@ -1573,9 +1575,10 @@ export interface paths {
          *     sets this field (docs/guides/exchanges.md) to `true` or `false` with
          *     `PATCH /v1/orders/{order}`. Responses omit it while it is false. A shipment (docs/reference/routes.md) sets it too.
          *
-         *     An exchange that gives back shipped units must state `restock`, and one that gives back a part of a partly shipped order
-         *     line must state `shipped`. Otherwise it is refused with `AMBIGUOUS_REQUEST` (docs/reference/problems.md). Shipped
-         *     units that stay in the new order stay shipped. A user gives back only unshipped units, and needs neither field.
+         *     An exchange must state `restock` if it gives back shipped units, or hands over fewer units than a paid order has. One that
+         *     gives back a part of a partly shipped order line must state `shipped`. Otherwise it is refused with
+         *     `AMBIGUOUS_REQUEST` (docs/reference/problems.md). Shipped units that stay in the new order stay shipped. A user gives
+         *     back only unshipped units, and needs neither field.
          */
         post: operations["exchangeOrder"];
         delete?: never;
@@ -4065,7 +4068,7 @@ export interface components {
             user_id?: components["schemas"]["UserName"];
             /** @description accepts units that cost more than those of a paid order, without a charge; default: false */
             waive_difference?: boolean;
-            /** @description `true` puts the units that a paid order gives back on sale again, and `false` writes them off. It is required for shipped units, and otherwise `true` by default */
+            /** @description `true` puts the units that a paid order gives back on sale again, and `false` writes them off. It is required for shipped units, and for a hand-over of fewer units than the order has. Otherwise it is `true` by default */
             restock?: boolean;
             /** @description `true` takes the shipped units of each order line first, and `false` the unshipped ones. It is required for a part of an order line that has both */
             shipped?: boolean;
@@ -4123,6 +4126,8 @@ export interface components {
             shipped?: boolean;
             /** @description the refund pays for no units, so it does not affect a later return or exchange, as long as enough of the payment remains. It needs `amount`, and cannot have `lines`; default: false */
             goodwill?: boolean;
+            /** @description confirms that an `amount` without `lines` is not a refund that the payment platform has reported already. It is required only if it could be one; default: false */
+            additional?: boolean;
             /** @description confirms that the order is correct although PostgreSQL has lost data since it was placed; send it only after the problem ORDER_OUTDATED; default: false */
             accept_outdated?: boolean;
             /** @description why you make this change, as free text */
@@ -7097,7 +7102,7 @@ export interface components {
             status?: 409;
             /** @constant */
             code?: "AMBIGUOUS_REQUEST";
-            /** @description what the request must state: `restock`, `shipped`, `amount` or `reason` */
+            /** @description what the request must state: `restock`, `shipped`, `amount`, `additional` or `reason` */
             field?: string;
             /**
              * Format: int64

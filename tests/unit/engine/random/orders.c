@@ -50,6 +50,7 @@ static bool read_order(void *context, uint64_t id, struct order_view *q)
     q->paid_with = o->paid_with;
     q->exchanges_closed = o->exchanges_closed;
     q->goodwill_amount = o->goodwill_amount;
+    q->has_platform_refund = o->has_platform_refund;
     q->strike_id = o->strike_id;
     q->payment_pending = o->held && o->status == ORDER_PENDING_PAYMENT;
     q->extras = o->extras;
