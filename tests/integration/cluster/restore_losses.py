@@ -457,7 +457,7 @@ class Losses(unittest.TestCase):
         self.cluster.ctl("order", "pay", long)  # a confirmation of 0
         self.cluster.ctl("order", "refund", long, *(f"--line={sku}" for sku in skus[1:]), "--restock")
         self.exchange(paid[0], "--line=A", f"--line={ODD}", f"--price={ODD}=700")
-        self.exchange(paid[1], "--line=C", "--price=C=2000", "--waive-difference")
+        self.exchange(paid[1], "--line=A=0", "--line=B=0", "--line=C", "--price=C=2000", "--waive-difference")
         # Beside an order line that stays, a waiver lowers the other prices and rounds them.
         self.exchange(paid[2], "--line=A", "--line=C=3", "--price=C=900", f"--line={ODD}=4", f"--price={ODD}=77",
                       "--waive-difference")

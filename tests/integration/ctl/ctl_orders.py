@@ -236,6 +236,21 @@ def repeated_options(s):
             assert f"(at most {limit})" in s.run("manager", command + f" {option}" * count, USAGE).stderr, option
 
 
+def exchanges_that_leave_skus_out(s):
+    def follow(refusal, purpose):
+        command, = re.findall(f"holdfastctl (.*)  # {purpose}", refusal.stderr)
+        new = s.json("support", re.sub(r" --cluster-key-file \S+", "", command))["order_id"]
+        return s.shown(f"order get {new}")["HOLDS"]
+
+    for purpose, holds in (("keeps", "silk=1 kids=2"), ("gives", "silk=1")):
+        order = s.paid(purpose, "--line m --line kids=2")
+        refusal = s.run("support", f"order exchange {order} --line silk --waive-difference", USAGE)
+        s.run("support", f"order exchange {order} --line silk --line m=0 --waive-difference", USAGE)
+        assert "no units" in s.run("support", f"order exchange {order} --user bo --line m=0 --line kids=0", USAGE).stderr
+        assert s.shown(f"order get {order}")["HOLDS"] == "m=1 kids=2"
+        assert follow(refusal, purpose) == holds, refusal.stderr
+
+
 def hand_overs(s):
     def at_terminal(order, options):
         return Terminal([s.cluster.holdfastctl, "order", "exchange", order, *options.split()], s.cluster.ctl_environment())
@@ -246,7 +261,7 @@ def hand_overs(s):
     assert "jon does not get these units, which go on sale again: m=1\r" in said, said
 
     # There is no warning if all units are handed over.
-    for options, warns in (("--user kim", False), ("--user lea --line m=2 -o json", True)):
+    for options, warns in (("--user kim", False), ("--user lea --line m=2 --line kids=0 -o json", True)):
         order = s.json("support", f"order get {order}")["replaced_by"]
         status, said = at_terminal(order, options).finish()
         assert status == 0 and "m=2 kids=1" in said and ("warning" in said) == warns, said
@@ -263,7 +278,8 @@ def main(build):
         for sku in ("m", "silk", "kids", "programme"):
             c.stage.put_sku(sku, 100)
         s.run("manager", f"sale put shirts {OPEN} --offer m=2000 --offer silk=3000 --offer kids=1500")
-        for check in (extras, exchanges, parts, audit_log, amounts, typed_amounts, repeated_options, hand_overs):
+        for check in (extras, exchanges, parts, audit_log, amounts, typed_amounts, repeated_options,
+                      exchanges_that_leave_skus_out, hand_overs):
             check(s)
     print("ok")
 

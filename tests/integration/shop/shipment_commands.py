@@ -94,6 +94,8 @@ def test_requests_with_two_meanings(shop: Shop) -> None:
     assert post(shipped, "exchange", {"lines": berets}, 409)["field"] == "restock"
     problem = post(partly, "refund", {"lines": cap, "restock": True}, 409)
     assert (problem["code"], problem["field"], problem["line"]) == ("AMBIGUOUS_REQUEST", "shipped", 1), problem
+    assert "keeps nothing" in post(unshipped, "exchange", {"user_id": "bob", "lines": cap}, 409)["detail"]
+    shop.ctl("order", "exchange", unshipped, "--user", "bob", "--line", "cap", status=REFUSED, says="keeps nothing")
     assert "both shipped and unshipped" in post(partly, "refund", {}, 409)["detail"]
     shop.ctl("order", "refund", unshipped, status=REFUSED, says="--no-restock to write them off")
     shop.ctl("order", "exchange", shipped, "--line", "beret", status=REFUSED, says="--restock if they are back")

@@ -173,9 +173,13 @@ static const struct ctl_command rows[] = {
      "Unshipped units go on sale again. Shipped units require --restock or --no-restock, and\n"
      "a part of a partly shipped order line requires --shipped or --unshipped.\n"
      "\n"
-     "After a hand-over, the previous owner has none of the order's units. If --line omits\n"
-     "some, the command names them in a warning and continues.",
+     "--line lists all units of the new order. If it leaves out more SKUs than it adds, name\n"
+     "each of those as SKU=0.\n"
+     "\n"
+     "After a hand-over, the previous owner has none of the order's units. If the new owner\n"
+     "gets fewer, the others are refunded, which requires --restock or --no-restock.",
      "holdfastctl order exchange 00000G0008041 --line shirt-l\n"
+     "holdfastctl order exchange 00000G0008041 --line shirt-l --line cap=2\n"
      "holdfastctl order exchange 00000G0008041 --user bob\n",
      OPERANDS(ORDER_OPERAND), OPTIONS(
        LINE_OPTION(0, "a SKU of the new order and its quantity (default: 1); repeatable; "
@@ -270,7 +274,8 @@ static const struct ctl_command rows[] = {
      "order line requires --shipped or --unshipped.\n"
      "\n"
      "After a refund that named no units, a refund of some units needs --amount. To avoid that,\n"
-     "mark compensation and refunded delivery charges with --goodwill.\n"
+     "mark compensation and refunded delivery charges with --goodwill. An --amount without\n"
+     "--line needs --additional if the payment platform may have reported the same refund.\n"
      "\n"
      "This command does not transfer money. It prints the amount that you must refund through\n"
      "your payment platform, unless you use the checkout service, which does that for you.\n"
@@ -283,6 +288,7 @@ static const struct ctl_command rows[] = {
        {"amount", CTL_U64, "AMOUNT", "refund only this amount (such as 4.90)",
         .max = INT64_MAX, .flags = CTL_MONEY},
        {"goodwill", CTL_FLAG, NULL, "this --amount pays for no units, as with compensation or a delivery charge"},
+       {"additional", CTL_FLAG, NULL, "this --amount is not a refund that the payment platform has reported"},
        UNIT_OPTIONS,
        ACCEPT_OUTDATED_OPTION,
        REASON_OPTION),

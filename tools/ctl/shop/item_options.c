@@ -7,12 +7,13 @@
 #include "tools/ctl/shop/sale_catalogue.h"
 
 /* "SKU" or "SKU=QUANTITY". */
-static bool parse_units(const char *text, uint32_t quantity_max, struct str *sku, uint32_t *units)
+static bool parse_units(const char *text, uint32_t quantity_min, uint32_t quantity_max,
+                        struct str *sku, uint32_t *units)
 {
     const char *equals = strrchr(text, '=');
     uint64_t quantity = 1;
-    if (equals != NULL &&
-        (!str_to_u64(str_from(equals + 1), &quantity) || quantity < 1 || quantity > quantity_max)) {
+    if (equals != NULL && (!str_to_u64(str_from(equals + 1), &quantity) ||
+                           quantity < quantity_min || quantity > quantity_max)) {
         return false;
     }
     *sku = (struct str){text, equals != NULL ? (uint32_t)(equals - text) : (uint32_t)strlen(text)};
@@ -81,20 +82,52 @@ static enum ctl_exit read_prices(struct ctl *ctl, struct command_line *lines, si
     return rv;
 }
 
-enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
+static enum ctl_exit read_lines(struct ctl *ctl, uint32_t quantity_min, struct command_line *out,
+                                uint8_t *count)
 {
     const struct ctl_value *lines = ctl_value(ctl, "line");
     CHECK(lines->items_count <= ORDER_LINES_MAX);
+    *count = 0;
     for (size_t i = 0; i < lines->items_count; i++) {
-        out[i] = (struct command_line){.has_price = false};
-        if (!parse_units(lines->items[i], QUANTITY_MAX, &out[i].sku, &out[i].quantity)) {
-            return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, 1 to %d units",
-                             lines->items[i], QUANTITY_MAX);
+        struct command_line line = {.has_price = false};
+        if (!parse_units(lines->items[i], quantity_min, QUANTITY_MAX, &line.sku, &line.quantity)) {
+            return ctl_usage(ctl, "'%s' for --line must be SKU or SKU=QUANTITY, %u to %d units",
+                             lines->items[i], quantity_min, QUANTITY_MAX);
+        }
+        if (line.quantity > 0) {
+            out[(*count)++] = line;
         }
     }
-    *count = (uint8_t)lines->items_count;
+    if (*count == 0 && lines->items_count > 0) {
+        return ctl_usage(
+            ctl, "--line leaves the order no units; use 'order refund' or 'order cancel' for that");
+    }
     enum ctl_exit rv = read_prices(ctl, out, *count);
     return rv == CTL_OK ? sale_catalogue_check_lines(ctl, out, *count) : rv;
+}
+
+enum ctl_exit option_read_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
+{
+    return read_lines(ctl, 1, out, count);
+}
+
+enum ctl_exit option_read_exchange_lines(struct ctl *ctl, struct command_line *out, uint8_t *count)
+{
+    return read_lines(ctl, 0, out, count);
+}
+
+bool option_names_sku(const struct ctl *ctl, struct str sku)
+{
+    const struct ctl_value *lines = ctl_value(ctl, "line");
+    for (size_t i = 0; i < lines->items_count; i++) {
+        struct str named;
+        uint32_t units;
+        if (parse_units(lines->items[i], 0, QUANTITY_MAX, &named, &units) &&
+            str_equal(named, sku)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)
@@ -103,7 +136,7 @@ enum ctl_exit option_read_parts(struct ctl *ctl, struct sku_parts *out)
     CHECK(parts->items_count <= SKU_PARTS_MAX);
     for (size_t i = 0; i < parts->items_count; i++) {
         struct sku_part *part = &out->items[i];
-        if (!parse_units(parts->items[i], PART_QUANTITY_MAX, &part->sku, &part->quantity)) {
+        if (!parse_units(parts->items[i], 1, PART_QUANTITY_MAX, &part->sku, &part->quantity)) {
             return ctl_usage(ctl, "'%s' for --part must be SKU or SKU=UNITS, 1 to %d units",
                              parts->items[i], PART_QUANTITY_MAX);
         }

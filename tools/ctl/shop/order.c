@@ -12,9 +12,11 @@
 #include "proto/record/currency.h"
 #include "proto/record/order_id.h"
 #include "proto/record/order_text.h"
+#include "proto/recovery/restore_key.h"
 #include "tools/ctl/cluster/sinks.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/shell.h"
+#include "tools/ctl/shop/exchange_lines.h"
 #include "tools/ctl/shop/item_options.h"
 
 #define CHANGED "order_id=ORDER, status, amount:money, currency, pay_by, log_index, replayed"
@@ -546,6 +548,31 @@ static void announce_hand_over(struct ctl *ctl, const Holdfast__Order *o, const 
     text_close(&omitted);
 }
 
+/* A command from a list of losses repeats a change whose meaning was settled when it was first made. */
+static bool repeats_lost_change(const struct ctl *ctl)
+{
+    return restore_key_has_prefix(&(struct command){.key = ctl_str(ctl, "idempotency-key")});
+}
+
+/* The cluster explains an unknown order, and refuses a credential that cannot read orders. */
+static enum ctl_exit compare_with_order(struct ctl *ctl, const struct command *c)
+{
+    if (repeats_lost_change(ctl) || !ctl_may(ctl, CREDENTIAL_READS_ORDERS)) {
+        return CTL_OK;
+    }
+    Holdfast__Response *response;
+    enum ctl_exit rv = ctl_find(ctl, ASK(GET_ORDER, nullptr, CLIENT_TARGET_LEADER), &response);
+    if (rv != CTL_OK || response == nullptr) {
+        return rv;
+    }
+    rv = exchange_lines_check(ctl, response->orders->items[0], c);
+    if (rv == CTL_OK && ctl_given(ctl, "user")) {
+        announce_hand_over(ctl, response->orders->items[0], c);
+    }
+    ctl_free(response);
+    return rv;
+}
+
 enum ctl_exit order_exchange_run(struct ctl *ctl)
 {
     struct command command = {.kind = COMMAND_ORDER_EXCHANGE};
@@ -558,23 +585,15 @@ enum ctl_exit order_exchange_run(struct ctl *ctl)
         return ctl_usage(ctl, "give the new units with --line, the new owner with --user, or both");
     }
     struct reply reply;
-    enum ctl_exit rv =
-        option_read_lines(ctl, command.order_exchange.lines, &command.order_exchange.lines_count);
+    enum ctl_exit rv = option_read_exchange_lines(ctl, command.order_exchange.lines,
+                                                  &command.order_exchange.lines_count);
     if (rv == CTL_OK) {
         rv = read_unit_options(ctl, &command, &command.order_exchange.restock,
                                &command.order_exchange.shipped_first);
     }
     rv = rv == CTL_OK ? ctl_open(ctl) : rv;
     rv = rv == CTL_OK ? fit_to_format(ctl, &command) : rv;
-    if (rv == CTL_OK && ctl_given(ctl, "user") && ctl_may(ctl, CREDENTIAL_READS_ORDERS)) {
-        Holdfast__Response *response;
-        const char *wrong;
-        if (ctl_ask_quietly(ctl, ASK(GET_ORDER, NULL, CLIENT_TARGET_LEADER), &response, &wrong) ==
-            CTL_OK) {
-            announce_hand_over(ctl, response->orders->items[0], &command);
-        }
-        ctl_free(response);
-    }
+    rv = rv == CTL_OK ? compare_with_order(ctl, &command) : rv;
     rv = rv == CTL_OK ? ctl_submit(ctl, &command, &reply) : rv;
     if (rv == CTL_OK) {
         print_exchange(ctl, command.order_exchange.order, &reply);
@@ -663,6 +682,9 @@ enum ctl_exit order_refund_run(struct ctl *ctl)
             (command.order_refund.restock || command.order_refund.no_money)) {
             return ctl_usage(ctl,
                              "--amount 0, and --amount with --restock, need the units as --line");
+        }
+        if (!ctl_given(ctl, "line") && !ctl_given(ctl, "additional") && !repeats_lost_change(ctl)) {
+            command.omitted |= COMMAND_FIELD_ADDITIONAL;
         }
     }
     enum ctl_exit rv =
