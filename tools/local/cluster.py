@@ -213,10 +213,10 @@ class Cluster(Holdfastctl):
         digests = self.digests()
         assert len(set(digests.values())) == 1, digests
 
-    def restore(self, snapshot):
+    def restore(self, snapshot, index_gap=None):
         """Fills the data directory of every node from the snapshot, for a cluster with this id. It starts nothing."""
         members = [word for node in self.nodes for word in ("--member", node.member())]
-        gap: list[object] = []
+        gap = [] if index_gap is None else ["--index-gap", index_gap]
         for node in self.nodes:
             restored = self.ctl_json("snapshot", "restore", snapshot, "--data-dir", node.dir, "--id", node.id,
                                      "--cluster-id", self.id, *members, *gap)

@@ -332,7 +332,7 @@ def take_over(build, database):
                      says=f"try: --cluster-id {new.id}")
         # The old cluster would keep selling without its database.
         new.ctl_json(*arguments, "--yes", "--timeout", "1s", status=REFUSED, says=f"cluster {old.id} is still running")
-        new.ctl_json(*arguments, "--dry-run", says="the adoption would be refused")
+        new.ctl_json(*arguments, "--dry-run", says="only a dry run is possible")
         leaderless = old.node(1)
         leaderless.kill()  # the disaster, a moment after the last write
         # Nobody can tell which file was restored while the new cluster does not answer.

@@ -269,10 +269,10 @@ class BackupRestore(unittest.TestCase):
         self.check_two_clusters(new)
         self.check_abandoned_restore(new)
 
-    def start_restored(self, file, node_options):
+    def start_restored(self, file, node_options, index_gap=None):
         new = Cluster(BUILD, nodes=1, gateway=False, node_options=node_options)
         self.addCleanup(new.close)
-        new.restore(file)
+        new.restore(file, index_gap)
         node = new.node(1).start()
         new.wait("the restored node leads", lambda: (node.status() or {}).get("role") == "leader")
         return new
@@ -292,9 +292,9 @@ class BackupRestore(unittest.TestCase):
         self.assertEqual(self.restore(OK, "--time", by_index["time"])["cluster_id"], self.cluster.id)
 
     def check_abandoned_restore(self, first):
-        """A second restore from an earlier state has lower indexes than the first. It stays on hold."""
+        """A second restore from an earlier state can have lower indexes than the first. It stays on hold."""
         earlier = self.restore(OK, "--index", self.index_of(self.files_like("*.snapshot")[0]))
-        second = self.start_restored(earlier["file"], [])
+        second = self.start_restored(earlier["file"], [], index_gap=2**32)
         self.back_up(second)
         self.restore(REFUSED, says=f"{first.id} has the highest log index, but {self.directory / second.id} has a later")
         shutil.rmtree(self.directory / first.id)

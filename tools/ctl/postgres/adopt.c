@@ -76,7 +76,7 @@ static enum ctl_exit check_old_cluster(struct ctl *ctl, const struct ctl_servers
         if (found > 0) {
             ctl_say(
                 "cluster %s is still running: its node on %s is connected to the database, so %s",
-                from, host, dry ? "the adoption would be refused" : "nothing was changed");
+                from, host, dry ? "only a dry run is possible" : "nothing was changed");
             ctl_hint("stop that node permanently. If its host has only just failed, try again in "
                      "a minute");
             return dry ? CTL_OK : CTL_REFUSED;
@@ -195,7 +195,7 @@ static enum ctl_exit check_origin(struct ctl *ctl, const struct snapshot_header 
     if (origin == ORIGIN_UNKNOWN) {
         ctl_say("no leader of cluster %s responds, so it is unknown whether the cluster was "
                 "restored from this file, and %s",
-                to, dry ? "the adoption would be refused" : "nothing was changed");
+                to, dry ? "only a dry run is possible" : "nothing was changed");
         ctl_hint("start the restored nodes, and pass their --endpoints and an admin credential");
         return dry ? CTL_OK : CTL_REFUSED;
     }
