@@ -63,9 +63,10 @@ test('sim two leaders with different times', sim, suite: 'sim', timeout: 300,
 # A leader stalls between its fence and its read of the watermarks, and then finds its successor's events.
 test('sim deposed leader finds later events', sim, suite: 'sim', timeout: 300,
   args: ['--machine', 'engine', '--drops', '--seed', '6000776', '--quiet'])
-# After a recorded loss, the new order of an exchange contradicts the stock and counts as lost. The shop refunds all the money.
-test('sim refund after a lost exchange', sim, suite: 'sim', timeout: 300,
-  args: ['--machine', 'engine', '--drops', '--seed', '7100757', '--quiet'])
+test('sim books of a lost exchange',
+  executable('test_chain', 'books/test_chain.c', 'books/units.c', 'workload/kits.c',
+    dependencies: [raft_dep, engine_test_dep, generator_dep, cmocka], include_directories: root_inc),
+  suite: 'sim')
 # And what a log does that cuts off what it should refuse, and a leader that stays on a stuck disk.
 test('sim finds recovery', sim, suite: 'sim', timeout: 300,
   args: ['--disable-guard', 'recovery', '--count', '60', '--expect-violation', '--quiet'])
