@@ -52,9 +52,9 @@ ROUTES = {
     "progress": (None, "POST", "/v1/payments/events", ("order", "payment")),
     "dispute": (None, "POST", "/v1/payments/events", ("order", "payment", "total", "as_of", "currency", "reason")),
     "extras": ("backend", "PATCH", "/v1/orders/{order}", ("extras",)),
-    "exchange": ("admin", "POST", "/v1/orders/{order}/exchange", ("lines", "user", "waive", "restock")),
+    "exchange": ("admin", "POST", "/v1/orders/{order}/exchange", ("lines", "user", "waive", "restock", "shipped")),
     "cancel": ("backend", "POST", "/v1/orders/{order}/cancel", None),
-    "refund": ("admin", "POST", "/v1/orders/{order}/refund", ("restock", "lines", "shipped")),
+    "refund": ("admin", "POST", "/v1/orders/{order}/refund", ("restock", "lines", "shipped", "amount")),
     "ship": ("admin", "POST", "/v1/orders/{order}/ship", ("lines",)),
     "grant": ("backend", "POST", "/v1/sales/{sale}/eligibilities", ("user",)),
     "revoke": ("backend", "DELETE", "/v1/sales/{sale}/eligibilities/{user}", None),
@@ -149,7 +149,8 @@ def fields_of(call, headers, body, order_skus):
             out["stock"] = {sku: [int(n) for n in headers["holdfast-stock"].split("/")]}
     code = body.get("code")
     if code is not None:
-        for name in ("line", "available", "limit", "subject", "order_status", "amount", "difference"):
+        for name in ("line", "available", "limit", "subject", "order_status", "amount", "difference", "field",
+                     "unassigned_amount"):
             if name in body:
                 out[name] = body[name]
         if "expires_at" in body:

@@ -149,6 +149,7 @@ class Conductor:
             raise needs.Unmet("none of its faults is available on this machine: " + "; ".join(gone), "holdfast-chaos kinds")
         self.write_run()
         self.bring_up()
+        self.stand.raise_to_newest_format()
         self.history = history.Writer(self.out / "history.jsonl")
         self.load = self.make_load()
         self.load.prepare()

@@ -26,7 +26,9 @@ Fields of a call, by op (what HTTP needs and checkers ask, nothing more):
     count        sku, counted, unshipped, and sold or etag (from a read_sku that has with_etag); or sku, on_hand, stock_version
     ship         order, lines                       write_off       sku, units
 
-A `refund` may have shipped. A `read_sku` that has with_shelf also returns missing, shipped, on_hand and stock_version.
+A `refund` and an `exchange` may have shipped, and may lack restock. A `refund` may have amount. With the workload `shipments`,
+both have meant {restock, shipped, amount}, which is not sent.
+A `read_sku` that has with_shelf also returns missing, shipped, on_hand and stock_version.
 `place` and `pay` may have extras too, and a cart may have prices {sku: unit price}.
 Every write has a key, and perhaps repeat_of (id of the call whose key it is).
 An `exchange` has buyer if that user sends it with a token.
@@ -37,7 +39,7 @@ index (where it happened: the log index of the command that had the effect or wa
 reflects), reply_index (where the answer was given, if it is a repetition's), replayed, and by op: order,
 amount, pay_by_ms, created_ms; state (of an order after the command); stock {sku: [available, reserved, sold]};
 token, expires_ms; existed; version; received and etag (read_sku); change (count);
-refunded (the total), refunded_now; paid_with. Absent: not said by the answer.
+refunded (the total), refunded_now; paid_with; field and unassigned_amount (AMBIGUOUS_REQUEST). Absent: not said by the answer.
 `refused` without an index: "nothing happened, try again" was the last word (503), and no attempt is in doubt.
 `unknown`: given up without knowing. Every attempt of a call is made under its key, by its client.
 """

@@ -484,6 +484,11 @@ class Stand(Cluster):
             raise
         return self
 
+    def raise_to_newest_format(self):
+        """A new cluster begins in the newest released data format, but a run must test all rules of the build."""
+        newest = json.loads(self.ctl("version", "-o", "json").stdout)["format_newest"]
+        self.raise_format(newest)
+
     def down(self):
         """Ends and removes all. Complaints of sanitizers and failed checks: a list of lines."""
         wrong = []

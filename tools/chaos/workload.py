@@ -30,7 +30,7 @@ import workload_returns
 import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
 from history import UNKNOWN_SKU
-from check.effects import KEYLESS
+from check.effects import AMBIGUOUS, KEYLESS
 from workload_shipments import Shipments
 from workload_warehouse import Warehouse
 
@@ -219,6 +219,10 @@ class Client:
 
     # ---- asking ----
 
+    @property
+    def last_key(self):
+        return f"{self.number}-{self.keys}-{self.w.key_stem}"
+
     def call(self, op, **fields):
         """One call until its outcome is known. Returns the last Attempt; its kind is OK or REFUSED when it is
         known, else DOUBT, or caller.NOTHING: it is known that nothing has happened."""
@@ -226,7 +230,7 @@ class Client:
         is_read = op.startswith("read_")
         if not is_read and "key" not in fields:
             self.keys += 1
-            fields["key"] = f"{self.number}-{self.keys}-{w.key_stem}"
+            fields["key"] = self.last_key
         call = {"op": op, **fields}
         r = request(call)
         number = w.history.call(self.number, op, **fields)
@@ -318,11 +322,14 @@ class Client:
             made = self._place_hot() if "place_hot" in self.choices else self._place_short()
         op, fields, then = (*made, None)[:3]
         a = self.call(op, **fields, **more)
+        if a.code == AMBIGUOUS and self.clerk:
+            fields = {**fields, **self.clerk.clarify(a.fields), "key": self.last_key}
+            a = self.call(op, **fields)
         if then is not None:
             then(a)
         if a.kind in (OK, REFUSED) and not op.startswith("read_") and "index" in a.fields:
             if op not in KEYLESS:  # otherwise a repetition is a command of its own
-                fields.setdefault("key", f"{self.number}-{self.keys}-{self.w.key_stem}")
+                fields.setdefault("key", self.last_key)
             self.settled.append((op, fields))
 
     def _user(self):

@@ -4,6 +4,9 @@ All clients act on the newest orders of one sale, whose stock is scarce. So extr
 of staff and of buyers compete for the last unit or meet a chargeback, and a kit competes with its own part. workload.py sends
 and records the calls.
 
+The shop omits optional fields at random, and states one when holdfast asks for it. It records no shipments, so it omits `restock`
+only where the default is what it means. workload_shipments.py has the shop that ships.
+
 Three rules keep every history decidable:
 
 - No order returns to an earlier total, and wrong payments are odd. A rejected payment that fits later would be accepted when
@@ -31,9 +34,10 @@ UNITS = {"cup": 12, "saucer": 24, "seat": 16}
 PARTS = {"set": [["cup", 1], ["saucer", 2]], "adult": [["seat", 1]], "child": [["seat", 1]]}
 PRICES = {"cup": 400, "saucer": 400, "set": 1000, "adult": 1000, "child": 600}
 SAME_PRICE = {"cup": "saucer", "saucer": "cup", "set": "adult", "adult": "set"}
-WEIGHTS = {"place": 8, "extras": 3, "pay": 8, "progress": 3, "exchange": 6, "own_exchange": 3, "dispute": 4, "refund": 2,
+WEIGHTS = {"place": 8, "extras": 3, "pay": 8, "progress": 3, "exchange": 6, "own_exchange": 3, "dispute": 4, "refund": 3,
            "deliver": 2, "read": 1}
 REPORTS = ("progress", "dispute")
+FEE = 150
 RECENT = 12  # orders that the clients compete for
 FIRST_AS_OF = 1_700_000_000
 
@@ -86,7 +90,7 @@ class Clerk:
 
     def __init__(self, shop: Shop, chance: random.Random, user: Callable[[], str]) -> None:
         self.shop, self.chance, self.user = shop, chance, user
-        self.later: dict[str, collections.deque[Call]] = {op: collections.deque(maxlen=RECENT) for op in REPORTS}
+        self.later: dict[str, collections.deque[Call]] = {op: collections.deque(maxlen=RECENT) for op in WEIGHTS}
         self.overdue: collections.deque[tuple[float, Call]] = collections.deque()  # failures after the order's own deadline
 
     def next_call(self) -> Call:
@@ -114,7 +118,19 @@ class Clerk:
                 shop.paid.append(Order(order.id, order.user, order.lines, call["amount"], payment=call["key"]))
                 order.payment = call["key"]
 
+    def clarify(self, question: dict[str, Any]) -> dict[str, Any]:
+        """Returns the field that an AMBIGUOUS_REQUEST asks for. Whether the shop may be asked is for the witness to say."""
+        if question["field"] == "restock":
+            return {"restock": True}  # An exchange omits no other value.
+        # The earlier refund was for these units, or for something else.
+        deduction = self.chance.choice((0, min(question["amount"], question["unassigned_amount"])))
+        return {"amount": question["amount"] - deduction}
+
     # ---- ingredients ----
+
+    def restock(self, default: bool) -> dict[str, bool]:
+        meant = self.chance.random() < 0.65
+        return {} if meant == default and self.chance.random() < 0.5 else {"restock": meant}
 
     def recent(self, orders: collections.deque[Order]) -> Order | None:
         with self.shop.lock:
@@ -183,7 +199,7 @@ class Clerk:
         new: dict[str, Any] = {name: self.user() if name == "user" else self.lines() for name in names}
         may_stay = dict(new.get("lines", ())).keys() & dict(order.lines).keys()
         waive = self.chance.random() < 0.7 and not may_stay
-        return "exchange", {"order": order.id, **new, "waive": waive, "restock": self.chance.random() < 0.7}
+        return "exchange", {"order": order.id, **new, "waive": waive, **self.restock(default=True)}
 
     def own_exchange(self) -> Call | None:
         """The buyer sends it with a user token, and mostly chooses units of the same price."""
@@ -198,10 +214,12 @@ class Clerk:
             units = collections.Counter(dict(order.lines))
             units.update(adult=-1, child=1, cup=1)
             lines = [[sku, quantity] for sku, quantity in units.items() if quantity > 0]
-        return "exchange", {"order": order.id, "buyer": order.user, "lines": lines, "waive": False, "restock": True}
+        return "exchange", {"order": order.id, "buyer": order.user, "lines": lines, "waive": False}
 
     def dispute(self) -> Call | None:
-        """The bank takes back all of a payment or a third. Later the shop wins most disputes."""
+        """The bank takes back all of a payment or a third. Later the shop wins most disputes.
+
+        If the shop has recorded refunds of as much, the total executes them instead, and its fall means that they failed."""
         order = self.recent(self.shop.paid)
         if order is None or not order.payment or not self.becomes_reporter(order):
             return None
@@ -210,18 +228,26 @@ class Clerk:
         def report(total: int) -> Call:
             number = next(self.shop.numbers)
             return "dispute", {**payment, "total": total, "as_of": FIRST_AS_OF + number, "reason": f"dispute-{number}"}
-        chargeback = report(self.chance.choice((order.amount, order.amount, order.amount // 3)))
+        chargeback = report(self.chance.choice((order.amount, order.amount // 3)))
+        if chargeback[1]["total"] < order.amount:  # The buyer may return the unit that it was about.
+            self.later["refund"].append(self.refund_of(order))
         if self.chance.random() < 0.7:
             self.later["dispute"].append(report(0))
         return chargeback
 
     def refund(self) -> Call | None:
-        """All, or a unit of the last order line."""
         order = self.recent(self.shop.paid)
-        if order is None:
-            return None
-        lines = {"lines": [[order.lines[-1][0], 1]]} if self.chance.random() < 0.6 else {}
-        return "refund", {"order": order.id, "restock": self.chance.random() < 0.6, **lines}
+        return None if order is None else self.refund_of(order)
+
+    def refund_of(self, order: Order) -> Call:
+        """All, or a unit of the last order line. A stated amount may keep a fee."""
+        fields: dict[str, Any] = {"order": order.id, **self.restock(default=False)}
+        if self.chance.random() < 0.7:
+            sku = order.lines[-1][0]
+            fields["lines"] = [[sku, 1]]
+            if self.chance.random() < 0.25:
+                fields["amount"] = PRICES[sku] - self.chance.choice((0, FEE))
+        return "refund", fields
 
     def deliver(self) -> Call:
         return "adjust", {"sku": self.chance.choice(list(UNITS)), "delta": self.chance.randint(2, 10)}

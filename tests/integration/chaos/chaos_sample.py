@@ -3,7 +3,7 @@
 
 Usage: chaos_sample.py BUILD [--count N] [--time TIME] [--seed N] [--out DIR]
 
-The first run is always the rush over HTTPS with two workers. The seed selects the other combinations.
+The rush over HTTPS and HTTP/2, and the shop during a rolling restart, always run. The seed selects the other combinations.
 Its default is fixed, so that a commit gets the same sample on every day. The seed is printed, and the directory of a
 bad run is kept and named.
 """
@@ -44,6 +44,7 @@ def main():
     options = parser.parse_args()
     out = pathlib.Path(options.out or tempfile.mkdtemp(prefix="holdfast-sample-"))
     good = [run_matrix(options, out / "https", 1, "--only", "orders-hot+https-workers"), run_http2(options, out / "http2"),
+            run_matrix(options, out / "shop", 1, "--only", "payments+rolling-restart"),
             run_matrix(options, out / "matrix", int(options.count), "--sample", options.count)]
     if all(good) and options.out is None:
         shutil.rmtree(out)

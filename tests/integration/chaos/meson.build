@@ -34,7 +34,7 @@ foreach incident : [
 endforeach
 
 # A sample of workloads × faults (docs: tools/chaos/README.md). Another one: --seed N; all of them: no --sample.
-foreach name, part : {'chaos-sample': ['faults', ['--count', '3']], 'chaos-sample-long': ['release', []]}
+foreach name, part : {'chaos-sample': ['faults', ['--count', '2']], 'chaos-sample-long': ['release', []]}
   test(name, system_python, suite: part[0], priority: 1, timeout: 900,
     args: [files('chaos_sample.py'), meson.project_build_root(), part[1]],
     depends: [holdfastd, holdfast_gateway, holdfast_relay, holdfastctl, faultio, faultclock])

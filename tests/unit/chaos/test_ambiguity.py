@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The witness passes correct histories in which its first guess about a batch is wrong."""
+import itertools
 import pathlib
 import sys
 import unittest
@@ -26,6 +27,7 @@ class History:
 
     def __init__(self):
         self.model, self.lines, self.outbox = Shop(), [], []
+        self.numbers = itertools.count()
         self.index, self.ms, self.times, self.created = 0, 0, {}, {}
         self.batch(*({"op": "sku_put", "sku": sku, "title": sku} for sku in PRICES))
         self.batch(*(adjust(sku, 9) for sku in PRICES))
@@ -39,7 +41,7 @@ class History:
             self.model.apply(self.model.expire(expires, self.index))
         answers = [self.run(call, position) for position, call in enumerate(calls)]
         for call, answer in reversed(list(zip(calls, answers, strict=True))):
-            self.record({"key": str(len(self.lines)), **call}, answer)
+            self.record({"key": f"key-{next(self.numbers)}", **call}, answer)
 
     def run(self, call, position):
         said = {}
@@ -53,7 +55,7 @@ class History:
 
     def record(self, call, answer):
         """Without an answer, the call is in doubt."""
-        number = len(self.lines)
+        number = next(self.numbers)
         returned = {"status": "ok", "index": self.index, **answer} if answer else {"status": "unknown"}
         self.lines.append({"id": number, "client": number, "ev": "call", "t": 2 * self.index, **call})
         self.lines.append({"id": number, "ev": "ret", "t": 2 * self.index + 1, **returned})
@@ -64,6 +66,11 @@ class History:
     def place(self):
         self.batch({"op": "place", "sale": "shop", "user": f"user-{self.index}", "lines": [[sku, 1] for sku in PRICES]})
         return order_text(self.index, 0, 0)
+
+    def add_chargeback_event(self, order, version):
+        payload = {"reason": "fraud", "status": "paid", "version": version, "occurred_at": self.times[self.index]}
+        self.outbox.append({"sequence": 1, "type": "order.partially_refunded", "aggregatetype": "order", "aggregateid": order,
+                            "log_index": self.index, "payload": payload})
 
     def final_order(self, number, order):
         names = ("status", "version", "amount", "replaces", "replaced_by", "paid_with")
@@ -95,6 +102,14 @@ def extras(order, amount):
 
 def pay(order, amount=TOTAL):
     return {"op": "pay", "order": order, "amount": amount, "currency": "EUR"}
+
+
+def charge_back(order, total):
+    return {"op": "dispute", "order": order, "payment": "p", "total": total, "as_of": 5, "reason": "fraud"}
+
+
+def exchange(order, sku):
+    return {"op": "exchange", "order": order, "lines": [[sku, 1]], "waive": False, "restock": True}
 
 
 def pay_long_after_two_changes(past):
@@ -130,12 +145,25 @@ class Ambiguity(unittest.TestCase):
     def test_a_dispute_and_an_exchange(self):
         past, order = self.past, self.past.place()
         past.batch(pay(order))
-        past.batch({"op": "dispute", "order": order, "payment": "p", "total": 466, "as_of": 5, "reason": "fraud"},
-                   {"op": "exchange", "order": order, "lines": [["ticket", 1]], "waive": False, "restock": True})
-        past.outbox.append({"sequence": 1, "type": "order.partially_refunded", "aggregatetype": "order", "aggregateid": order,
-                            "log_index": past.index,
-                            "payload": {"reason": "fraud", "status": "paid", "occurred_at": past.times[past.index]}})
+        past.batch(charge_back(order, 466), exchange(order, "ticket"))
+        past.add_chargeback_event(order, version=3)
         self.assertEqual([], past.problems())
+
+    def test_a_chargeback_that_is_answered_long_after_its_first_attempt(self):
+        """The exchange has the same answer before and after it, and the retry comes too late to correct a wrong guess."""
+        past, order = self.past, self.past.place()
+        past.batch(pay(order))
+        past.batch({"op": "refund", "order": order, "lines": [["cup", 1]], "amount": 250})
+        past.batch(charge_back(order, 400), exchange(order, "cup"))
+        past.add_chargeback_event(order, version=4)
+        lost_answer = past.lines.pop()
+        for _ in range(5):
+            past.batch(adjust("cup", 1))
+        past.batch(charge_back(order, 400))
+        past.lines[-2:] = [{**past.lines[-1], "id": lost_answer["id"]}]
+        past.batch({"op": "refund", "order": order})
+        with unittest.mock.patch.object(witness, "WINDOW", 3):
+            self.assertEqual([], past.problems())
 
     def test_the_stock_of_a_hand_over_is_checked_without_its_name(self):
         past, order = self.past, self.past.place()

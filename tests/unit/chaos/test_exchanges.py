@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The checkers expect the right versions and refusals of an exchange."""
+"""The checkers expect the right versions, amounts and refusals of exchanges and refunds."""
 import pathlib
 import sys
 import unittest
@@ -32,7 +32,7 @@ class Purchase:
         self.amount = self.call("extras", order=self.order, extras=extras)["amount"]
 
     def call(self, op, **fields):
-        said = {"order": f"order-{len(self.model.orders)}"}
+        said = {"order": f"order-{len(self.model.orders)}", "refunded": None}
         (answer, changes), = self.model.outcomes({"op": op, **fields}, 1, 0, 0, said)
         self.model.apply(changes)
         return answer
@@ -47,6 +47,9 @@ class Purchase:
         answer = self.call("exchange", order=self.order, lines=list(lines.items()), waive=False, restock=True, **who)
         self.order = answer.get("order", self.order)
         return answer.get("difference", answer["code"])
+
+    def refund(self, lines, **amount):
+        return self.call("refund", order=self.order, lines=list(lines.items()), **amount)
 
     def version(self):
         return self.model.read({"op": "read_order", "order": self.order})["version"]
@@ -71,9 +74,8 @@ class Money(unittest.TestCase):
         self.expect("OK", {"ticket": 1}, {"kit": 1}, [VOUCHER])
         self.expect("OK", {"pair": 1}, {"cup": 2}, [VOUCHER])
 
-    def test_returned_money_counts_against_the_charges_first(self):
-        self.expect("OK", {"ticket": 1}, {"cup": 2}, [DELIVERY], charged_back=300)
-        self.expect(1, {"ticket": 1}, {"cup": 2}, [DELIVERY], charged_back=301)
+    def test_returned_money_may_have_been_for_the_units_and_not_for_the_charges(self):
+        self.expect(300, {"ticket": 1}, {"cup": 2}, [DELIVERY], charged_back=300)
 
     def test_an_order_line_that_stays_keeps_its_money(self):
         self.expect(200, {"ticket": 1, "pass": 1}, {"cup": 2, "pass": 1}, charged_back=200)
@@ -82,6 +84,31 @@ class Money(unittest.TestCase):
     def test_the_money_is_that_of_the_first_order(self):
         purchase = Purchase({"ticket": 1}, [VOUCHER]).pay()
         self.assertEqual(["OK", 100], [purchase.exchange(lines, buyer="ann") for lines in ({"pass": 1}, {"cup": 2})])
+
+
+class Refunds(unittest.TestCase):
+    def test_a_hand_over_of_fewer_units_must_state_restock(self):
+        purchase = Purchase({"cup": 2}).pay()
+        hand_over = {"order": purchase.order, "lines": [["cup", 1]], "user": "bob", "waive": False}
+        self.assertEqual({"code": "AMBIGUOUS_REQUEST", "field": "restock"}, purchase.call("exchange", **hand_over))
+        self.assertEqual(400, purchase.call("exchange", **hand_over, restock=True)["refunded_now"])
+
+    def test_a_unit_needs_an_amount_after_money_went_back_without_units(self):
+        purchase = Purchase({"cup": 2}).pay(charged_back=400)
+        self.assertEqual({"code": "AMBIGUOUS_REQUEST", "field": "amount", "amount": 400, "unassigned_amount": 400},
+                         purchase.refund({"cup": 1}))
+        self.assertEqual([400, 800], [purchase.refund({"cup": 1}, **more)["refunded"] for more in ({"amount": 0}, {})])
+
+    def test_a_fee_stays_kept(self):
+        purchase = Purchase({"cup": 2}).pay()
+        self.assertEqual([250, 650], [purchase.refund({"cup": 1}, **more)["refunded"] for more in ({"amount": 250}, {})])
+
+    def test_a_failed_refund_stays_owed(self):
+        purchase = Purchase({"cup": 1}).pay()
+        purchase.refund({"cup": 1})
+        purchase.call("dispute", order=purchase.order, payment="p", total=400, as_of=2)
+        answer = purchase.call("dispute", order=purchase.order, payment="p", total=0, as_of=3)
+        self.assertEqual(("refunded", 400, {"p": 400}), (answer["state"], answer["refunded"], purchase.model.debts))
 
 
 class Versions(unittest.TestCase):

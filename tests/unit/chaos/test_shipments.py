@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""The checker shipments passes small correct histories of a physical shelf, and detects each error in them."""
+"""The checkers shipments and money pass small correct histories of a physical shelf and a payment, and detect each error."""
 import itertools
 import unittest
 
 from test_surroundings import Checker, call, judge, note
 
 ORDER = f"{1:013}"
+NEW_ORDER = f"{2:013}"
 STALE = {"status": "refused", "code": "STALE_VERSION", "http": 412}
 
 
@@ -24,8 +25,8 @@ class Shipments(Checker):
     def move(self, **changes):
         self.lines += note(next(self.clock), shelf="A", **changes)
 
-    def read(self, available, sold=2, shipped=0):
-        self.call("read_sku", {"stock": {"A": [available, 0, sold]}, "shipped": shipped, "stock_version": 7}, sku="A")
+    def read(self, available, sold=2, shipped=0, **more):
+        self.call("read_sku", {"stock": {"A": [available, 0, sold]}, "shipped": shipped, "stock_version": 7, **more}, sku="A")
 
     def report(self, units, said=None):
         self.call("count", said, sku="A", on_hand=units, stock_version=7)
@@ -111,13 +112,25 @@ class Shipments(Checker):
         self.verdict(False, "had only 0 left to ship")
 
     def test_a_refunded_unit_must_not_ship(self):
-        self.call("refund", order=ORDER, lines=[["A", 1]])
+        self.call("refund", order=ORDER, lines=[["A", 1]], meant={"shipped": False})
         self.ship(2)
         self.verdict(False, "had only 1 left to ship")
 
+    def test_an_exchange_passes_on_what_is_left_to_ship(self):
+        self.ship(1)
+        self.call("exchange", {"order": NEW_ORDER}, order=ORDER, lines=[["A", 1]], meant={"shipped": False})
+        self.call("ship", order=NEW_ORDER, lines=[["A", 1]])
+        self.verdict(False, "had only 0 left to ship")
+
+    def test_a_unit_that_the_platform_has_refunded_stays_on_hand_and_may_be_off_sale(self):
+        self.move(to_restock=1)
+        self.expect_available(3, 4, sold=1, on_hand=5)
+        self.read(3, sold=1, on_hand=4)
+        self.verdict(False, "4 units count as on hand, but 5 exist")
+
     def test_a_return_leaves_the_rest_to_ship(self):
         self.ship(1)
-        self.call("refund", order=ORDER, lines=[["A", 1]], shipped=True)
+        self.call("refund", order=ORDER, lines=[["A", 1]], meant={"shipped": True})
         self.move(with_buyers=-1, in_hand=1)
         self.ship(1)
         self.expect_available(4, 4, sold=1, shipped=1)
@@ -142,6 +155,58 @@ class Shipments(Checker):
         self.move(on_shelf=5)
         self.read(5, sold=0)
         self.verdict(None, "no count call has succeeded")
+
+
+class Money(Checker):
+    def setUp(self):
+        self.lines, self.clock = [], itertools.count(1)
+
+    def refund(self, meant, now, total, order=ORDER):
+        said = {"refunded_now": now, "refunded": total}
+        self.lines += call(next(self.clock), "refund", said, order=order, meant={"amount": meant})
+
+    def report(self, total, recorded):
+        self.lines += call(next(self.clock), "dispute", {"refunded": recorded}, order=ORDER, payment="p", total=total)
+
+    def verdict(self, ok, text="", listed=0):
+        rows = [{"payment_id": "p-failed", "amount": listed, "refunded_amount": 0, "returned_at": None}] if listed else []
+        self.expect(judge("money", self.lines, {"postgres": {"payments": rows}}, workload="shipments"), ok, text)
+
+    def test_a_refund_of_the_platform_must_not_be_paid_again(self):
+        self.report(100, recorded=100)
+        self.refund(meant=0, now=0, total=100)
+        self.verdict(True)
+        self.refund(meant=0, now=100, total=200)
+        self.verdict(False, "100 is refunded, but the shop meant 0")
+
+    def test_a_failed_refund_must_stay_recorded(self):
+        self.refund(meant=100, now=100, total=100)
+        self.report(100, recorded=100)
+        self.report(0, recorded=0)
+        self.verdict(False, "0 is recorded as refunded, but the buyer has received 0 and is owed 100", listed=100)
+
+    def test_a_failed_refund_is_listed_until_it_is_paid(self):
+        self.refund(meant=100, now=100, total=100)
+        self.report(100, recorded=100)
+        self.report(0, recorded=100)
+        self.verdict(True, listed=100)
+        self.verdict(False, "but 0 is listed as owed")
+        self.report(100, recorded=100)
+        self.verdict(True)
+        self.verdict(False, "but 100 is listed as owed", listed=100)
+
+    def test_the_new_order_of_an_exchange_shares_the_money(self):
+        said = {"order": NEW_ORDER, "paid_with": ORDER, "refunded_now": 100}
+        self.lines += call(next(self.clock), "exchange", said, order=ORDER, meant={"amount": 100})
+        self.refund(meant=100, now=100, total=200, order=NEW_ORDER)
+        self.verdict(True)
+
+    def test_a_stated_field_must_not_be_asked_for(self):
+        question = {"status": "refused", "code": "AMBIGUOUS_REQUEST", "field": "restock"}
+        self.lines += call(next(self.clock), "refund", question, order=ORDER)
+        self.verdict(True)
+        self.lines += call(next(self.clock), "refund", question, order=ORDER, restock=True)
+        self.verdict(False, "asks for a field that was stated")
 
 
 if __name__ == "__main__":

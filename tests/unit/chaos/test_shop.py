@@ -6,6 +6,7 @@ import json
 import pathlib
 import sys
 import unittest
+import unittest.mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parents[2] / "tools/chaos"), str(HERE.parents[2] / "tools/local")]
@@ -16,6 +17,7 @@ import history  # noqa: E402
 from check import porcupine, witness  # noqa: E402
 from check.effects import KEYLESS  # noqa: E402
 from check.model import content  # noqa: E402
+from check.totals import is_failed_refund  # noqa: E402
 
 witness.BACK_STEPS_MAX = 200  # a wrong history is given up sooner; the correct one must pass with it too
 LINES = [json.loads(text) for text in gzip.decompress((HERE / "recorded/shop-history.jsonl.gz").read_bytes()).splitlines()]
@@ -34,6 +36,9 @@ class Run(corruptions.Run):
 
     def answer(self, *args, **said):
         return self.pair(*args, **said)[1]
+
+    def question(self):
+        return next(iter(self.find("refund", code="AMBIGUOUS_REQUEST")))
 
     def order(self, where):
         return next(order for order in self.final["orders"].values() if where(order))
@@ -118,6 +123,9 @@ CORRUPTIONS = [
     ("witness", ANSWER, lambda r: add(r.answer("refund", state="paid"), "refunded_now")),
     ("witness", ANSWER, lambda r: add(r.answer("dispute", state="refunded"), "refunded", -1)),
     ("witness", ANSWER, lambda r: add(stock(r.answer("dispute", is_won)), 2, -1)),
+    ("witness", ANSWER, lambda r: r.question()[0].update(amount=0)),
+    ("witness", ANSWER, lambda r: add(r.question()[1], "unassigned_amount")),
+    ("witness", "is listed as owed", lambda r: r.sql["payments"].remove(next(filter(is_failed_refund, r.sql["payments"])))),
     ("witness", END, lambda r: r.order(has_extras)["extras"][0].update(label="Tax")),
     ("witness", END, lambda r: add(r.order(first_of_exchange), "refunded_amount")),
     ("witness", END, lambda r: r.order(first_of_exchange)["lines"][0].update(refunded=0)),
@@ -188,7 +196,9 @@ class Checkers(unittest.TestCase):
         for checker in ("witness", "outbox"):
             self.assertEqual([], run.result(checker).problems)
 
+    @unittest.mock.patch.object(witness, "BACK_STEPS_MAX", 5000)
     def test_a_call_in_doubt_may_have_happened(self):
+        """Only an expiry much later may show in which batch it happened."""
         for op in ("extras", "progress", "dispute"):
             run = Run()
             sent = [content(call) for call, _ in run.find(op)]  # a client repeats only what was answered

@@ -20,8 +20,8 @@ import json
 import pathlib
 from collections.abc import Callable
 
-from check import (acknowledged, invariants, leases, liveness, outbox, postgres, restore, returns, rollback, shelf, shipments,
-                   takeover, witness)
+from check import (acknowledged, invariants, leases, liveness, money, outbox, postgres, restore, returns, rollback, shelf,
+                   shipments, takeover, witness)
 from check.verdict import Case, Result, Verdict, judge
 
 CHECKERS = {"witness": witness.check, "invariants": invariants.check, "acknowledged": acknowledged.check,
@@ -42,7 +42,8 @@ def checkers_for(case: Case) -> dict[str, Callable[[Case, Result], None]]:
         return {"returns": returns.check}
     checkers = dict(CHECKERS)
     if plan.get("workload") == "shipments":  # The others know neither shipments nor missing units.
-        checkers = {"shipments": shipments.check, **{name: CHECKERS[name] for name in ("acknowledged", "postgres", "liveness")}}
+        checkers = {"shipments": shipments.check, "money": money.check,
+                    **{name: CHECKERS[name] for name in ("acknowledged", "postgres", "liveness")}}
     if plan.get("workload") == "warehouse":
         checkers["shelf"] = shelf.check
     if takeover.cuts(case.history):

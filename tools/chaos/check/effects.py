@@ -8,7 +8,7 @@ One key with one content has one effect. Whoever asked first, or again, gets its
 Events that report a payment's progress or a dispute have no key. Each attempt, of the client or of the gateway, is a command,
 and only the first changes something. The answer can be that of a later one, so first_attempts() finds it in the outbox.
 
-A refused payment of 0 is not stored, so each such call is an effect under a key of its own.
+Neither a refused payment of 0 nor an AMBIGUOUS_REQUEST is stored, so each such call is an effect under a key of its own.
 
 Pure. Contradictions between answers under one key are told to wrong(text).
 """
@@ -19,13 +19,14 @@ from check.model import content
 SAID_ONCE = ("index", "reply_index", "replayed", "stock", "attempts", "http", "doubtful", "id", "ev", "t", "status")
 ALPHABET = {c: n for n, c in enumerate("0123456789ABCDEFGHJKMNPQRSTVWXYZ")}
 KEY_REUSED = "IDEMPOTENCY_KEY_REUSED"
+AMBIGUOUS = "AMBIGUOUS_REQUEST"
 STOCK_CHANGES = ("adjust", "count")
 KEYLESS = ("progress", "dispute")
 
 
 class Effect:
     """A command that was answered. called, returned: the earliest of its calls' (ns)."""
-    __slots__ = ("fields", "op", "key", "content", "index", "said", "called", "returned", "calls", "position")
+    __slots__ = ("fields", "op", "key", "content", "index", "said", "called", "returned", "calls", "position", "version")
 
     def __init__(self, call, text):
         self.fields, self.op, self.key, self.content = call.fields, call.op, call.key, text
@@ -33,6 +34,7 @@ class Effect:
         self.called, self.returned = call.t, call.t_ret
         order = self.said.get("order")
         self.position = order_position(order) if order else None
+        self.version = None  # of a first attempt: the version of its order in its event
 
     @property
     def code(self):
@@ -87,7 +89,7 @@ def answer_of(call):
 
 
 def gather(past, wrong):
-    effects, echoes, doubtful = {}, [], []
+    effects, echoes, doubtful, asked = {}, [], [], []
     for call in past.calls:
         if call.is_read:
             if call.status in ("ok", "refused") and (call.status == "ok") != (call.code == "OK"):
@@ -107,12 +109,14 @@ def gather(past, wrong):
             echoes.append(Echo(call, text, True))
             continue
         replayed = call.said("replayed")
-        if call.op == "pay" and call.get("amount") == 0 and call.code != "OK" and not replayed:
+        if call.code == AMBIGUOUS or (call.op == "pay" and call.get("amount") == 0 and call.code != "OK" and not replayed):
             effect = Effect(call, text)
             effect.key = f"{call.key} (call {call.id})"
             effects[effect.key, text] = effect
             if call.said("doubtful") and call.said("order_status") == "expired":
                 doubtful.append(call)  # A delayed attempt can still find the units.
+            elif call.said("doubtful") and call.code == AMBIGUOUS:
+                asked.append(call)
             continue
         if replayed:
             echoes.append(Echo(call, text, False))
@@ -135,29 +139,35 @@ def gather(past, wrong):
             there.said = call.answer
         there.calls.append(call)
         there.called, there.returned = min(there.called, call.t), min(there.returned, call.t_ret)
+    # A delayed attempt can have had only one meaning by then, unless the clarified request has taken the key first.
+    taken = {key for key, _ in effects}
+    doubtful += [call for call in asked if call.key not in taken]
     return list(effects.values()), echoes, doubtful
 
 
 def reports_in(outbox):
-    """{what names a keyless call: the log index of its first event}. An order has one payment under way at most."""
+    """{what names a keyless call: its first event}. An order has one payment under way at most."""
     found = {}
     for event in sorted(outbox, key=lambda e: e["sequence"]):
         p, order = event["payload"], event["aggregateid"]
         updated = event["type"] == "order.updated" and p["status"] == "pending_payment"
         if updated and ("payment_pending" in p or (order, False) in found):
-            found.setdefault((order, "payment_pending" not in p), event["log_index"])
+            found.setdefault((order, "payment_pending" not in p), event)
         elif event["aggregatetype"] == "order" and p.get("reason"):
-            found.setdefault((order, p["reason"]), event["log_index"])
+            found.setdefault((order, p["reason"]), event)
     return found
 
 
 def first_attempts(effects, outbox):
     """Effects without an answer, one where each keyless call made its event. The answer then is that of a repetition, unless
-    it says that the call has expired the order: a repetition would be refused."""
+    it says that the call has expired the order: a repetition would be refused.
+
+    The event's version says where in its batch the attempt was. The answer may come too late to correct a wrong guess."""
     reports, out = reports_in(outbox), []
     for e in sorted((e for e in effects if e.op in KEYLESS), key=lambda e: e.index):
-        index = reports.pop((e.fields["order"], e.fields.get("reason", e.fields.get("failed"))), None)
-        if index is not None and index <= e.index and e.said.get("state") != "expired":
+        event = reports.pop((e.fields["order"], e.fields.get("reason", e.fields.get("failed"))), None)
+        if event is not None and event["log_index"] <= e.index and e.said.get("state") != "expired":
             out.append(attempt := copy.copy(e))
-            attempt.index, attempt.key, attempt.said = index, e.key + " (first attempt)", {}
+            attempt.index, attempt.key, attempt.said = event["log_index"], e.key + " (first attempt)", {}
+            attempt.version = event["payload"]["version"]
     return out

@@ -73,7 +73,7 @@ def _received(case, skus, parts, orders, result):
     for e in effects:
         if e.ok and e.op in STOCK_CHANGES:
             expected[e.fields["sku"]] = expected.get(e.fields["sku"], 0) + e.delta
-        elif e.ok and e.op == "refund" and not e.fields["restock"]:
+        elif e.ok and e.op == "refund" and not e.fields.get("restock"):
             refunds.append(e)
     owed = {e.fields["order"] for e in effects if e.op == "pay" and e.said.get("state") == "refund_due"}
     for e in refunds:

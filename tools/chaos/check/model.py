@@ -9,6 +9,8 @@ decides when an order ends, because it knows from the answers what time it may h
 must be is a dict of the fields of a return (history.py); what it changes is a list of (table, key, value), applied
 and undone as one. Nothing is ever changed otherwise.
 
+It describes the newest data format, in a shop that records no shipments.
+
 Left out, refused by sale_put here so that nobody relies on it: strikes, denials, ratios of eligibility, windows
 that open or close during a run. A cart of a catalogue sale can only be paid, cancelled and refunded as a whole.
 """
@@ -21,10 +23,13 @@ PENDING, PAID, CANCELLED, EXPIRED, REFUND_DUE, REFUNDED = \
     "pending_payment", "paid", "cancelled", "expired", "refund_due", "refunded"
 
 # deadline: pay_by without a payment under way. left: the items that it has not given back. consumed: those that its last
-# refund did not restock. progress: None, "pending" or "failed".
+# refund did not restock. progress: None, "pending" or "failed". requoted: the shop has changed its extras.
 Order = collections.namedtuple(
     "Order", "sale user items amount status pay_by version changed deadline left extras refunded consumed progress "
-    "replaces replaced_by paid_with", defaults=((), 0, (), None, None, None, None))
+    "replaces replaced_by paid_with requoted", defaults=((), 0, (), None, None, None, None, False))
+# paid: what was paid for some units. unassigned: the refunded money of their order that belongs to no units. refund: what a
+# refund of them returns unless it states an amount.
+Worth = collections.namedtuple("Worth", "paid unassigned refund")
 Lease = collections.namedtuple("Lease", "owner token expires")
 Offer = collections.namedtuple("Offer", "price most allowance")
 
@@ -102,6 +107,10 @@ def extras_of(call):
 
 def total(extras):
     return sum(amount for _, amount in extras)
+
+
+def count_units(items):
+    return sum(n for _, n in items)
 
 
 def share(price, paid, goods):
@@ -288,7 +297,8 @@ class Model:
         first, sale, number = order.items[0][0], self.sales[order.sale], call["order"]
         if order.status not in (PENDING, EXPIRED):
             return self._answer("ORDER_NOT_PAYABLE", sku=first, order_status=order.status)
-        if "extras" in call and sale.price(order.items) + total(extras_of(call)) == call["amount"]:
+        # The workload's payments have no order version, so their extras predate every change by the shop.
+        if "extras" in call and not order.requoted and sale.price(order.items) + total(extras_of(call)) == call["amount"]:
             order = order._replace(amount=call["amount"], extras=extras_of(call))
         if (call["amount"], call["currency"]) != (order.amount, sale.currency):
             return self._answer("AMOUNT_MISMATCH", sku=first, amount=order.amount)
@@ -314,19 +324,44 @@ class Model:
             return self._answer("ORDER_NOT_REFUNDABLE", sku=first, order_status=order.status)
         money, units = self._pair(number)
         paid, holder = self.orders[money], self.orders[units]
-        left, items, amount = dict(holder.left), holder.left, paid.amount - paid.refunded
+        left, items, held = dict(holder.left), holder.left, paid.amount - paid.refunded
+        if call.get("amount", 0) > held:
+            return self._answer("REFUND_TOO_LARGE", sku=first, amount=held)
         for sku, n, line in summed(call.get("lines", ())):
             if sku not in dict(holder.items):
                 return self._answer("NOT_FOUND", line=line)
             if n > left.get(sku, 0):
                 return self._answer("REFUND_TOO_LARGE", sku=first, line=line)
-        if "lines" in call and (named := {sku: n for sku, n, _ in summed(call["lines"])}) != left:
-            items = tuple(named.items())
-            amount = min(amount, self._paid_for(paid, self._credit_for(holder, self.sales[order.sale].price(items))))
-        whole = items is holder.left
-        changes = self._in_turn(self._give_back(money, units, amount, items, whole, call["restock"], index))
+        amount = held
+        if "lines" in call:
+            items = tuple((sku, n) for sku, n, _ in summed(call["lines"]))
+            worth = self._worth(paid, holder, items)
+            if "amount" not in call and dict(items) != left and worth.refund > 0 and worth.unassigned > 0:
+                return self._answer("AMBIGUOUS_REQUEST", field="amount", amount=worth.paid, unassigned_amount=worth.unassigned)
+            amount = call.get("amount", worth.refund)
+        whole = dict(items) == left and amount == held
+        changes = self._in_turn(self._give_back(money, units, amount, items, whole, call.get("restock", False), index))
         told = {"refunded_now": amount, "refunded": paid.refunded + amount} if "refunded" in said else {}
         return self._answer("OK", changes, first, state=REFUNDED if whole else PAID, **told)
+
+    def _worth(self, paid, holder, items):
+        """Returns the Worth of some of the holder's units. paid: the order that has the money."""
+        price, held = self.sales[paid.sale].price, paid.amount - paid.refunded
+        goods = price(paid.items)
+        for_gone_units = self._paid_for(paid, max(goods - self._credit_for(holder, price(holder.left)), 0))
+        for_items = self._paid_for(paid, self._credit_for(holder, price(items)))
+        balance = paid.refunded - for_gone_units
+        refund = for_items
+        if dict(items) == dict(holder.left):  # The charges go back with the last unit, but a fee stays kept.
+            refund = paid.amount - for_gone_units if -balance > self._rounding_max(paid, holder) else held
+        return Worth(paid=for_items, unassigned=max(balance, 0), refund=min(refund, held))
+
+    def _rounding_max(self, paid, holder):
+        """Each share of a discount or of an exchange's credit was rounded down. Only what is kept beyond that is a fee."""
+        if holder.paid_with:
+            return 2 * (count_units(paid.items) + count_units(holder.items))
+        has_discount = any(amount < 0 for _, amount in paid.extras)
+        return count_units(paid.items) - count_units(paid.left) if has_discount else 0
 
     def _pair(self, number):
         """The order that has the money, and the one that has the units. They differ only while both are paid."""

@@ -1,13 +1,14 @@
-"""The model's calls of a shop: extras, payments under way, exchanges, and chargebacks and won disputes.
+"""The model's calls of a shop: extras, payments under way, exchanges, chargebacks, won disputes and failed refunds.
 
 Left out: free orders, prices that change, several payments under way for one order, payments for an unpaid order that was
-handed over, disputes of payments that paid no order, and a waiver beside an order line that stays.
+handed over, disputes of payments that paid no order, a payment whose refunded total rises twice or falls to more than 0, and a
+waiver beside an order line that stays.
 """
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
-from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, extras_of, in_parts, not_kept, summed,
-                         total, was_exchanged)
+from check.model import (CANCELLED, EXPIRED, PAID, PENDING, REFUNDED, Model, Order, count_units, extras_of, in_parts,
+                         not_kept, summed, total, was_exchanged)
 
 Fields = dict[str, Any]
 Steps = Iterator[list[Any]]
@@ -20,11 +21,19 @@ class Size(NamedTuple):
     pack: int  # the most that one unit has of one part
 
 
+class Trade(NamedTuple):
+    """The units of an exchange. An order line stays if it does not grow."""
+    staying: Items
+    given: Items
+    taken: Items
+
+
 class Shop(Model):
     def __init__(self) -> None:
         super().__init__()
         self.totals: dict[str, tuple[int, int]] = {}  # payment: as_of and total of its newest report
-        self.claims: dict[str, int] = {}  # payment: what the shop had refunded when its dispute began
+        self.disputed: dict[str, int] = {}  # payment: what its total has taken beyond the refunds that the shop had recorded
+        self.debts: dict[str, int] = {}  # payment: what the buyer is owed because a refund has failed
 
     def _extras(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
         order, refusal = self._known(call, earliest)
@@ -37,7 +46,7 @@ class Shop(Model):
                 return self._answer("EXTRAS_FINAL", order_status=order.status)
             if amount < 0:
                 return self._answer("TOTAL_BELOW_ZERO", amount=amount)
-            changes = self._status(call["order"], order, PENDING, index, amount=amount, extras=extras)
+            changes = self._status(call["order"], order, PENDING, index, amount=amount, extras=extras, requoted=True)
         return self._answer("OK", changes, state=order.status, amount=amount)
 
     # ---- payments under way ----
@@ -86,32 +95,33 @@ class Shop(Model):
         if number in self.orders:
             return self._answer("OK", order="a new ID, not an existing one")
         goods, held = sale.price(items), sale.price(old.left)
-        gain = self._gain(old, items)
+        gain = self._gain(old, items) if "buyer" in call else 0
+        trade = self._trade(old, items)
         if old.status == PAID:
-            gain = max(gain, self._unpaid_growth(old, items))
-        if "buyer" in call and gain > 0:
-            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=gain)
-        needs_waiver = goods > held and old.status == PAID and not call["waive"]
-        if needs_waiver or ("buyer" in call and goods != held):
-            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=goods - held)
+            gain = max(gain, self._unpaid(old, trade, "buyer" in call))
+        difference = gain if gain > 0 else goods - held
+        needs_waiver = difference > 0 and old.status == PAID and not call["waive"]
+        if needs_waiver or ("buyer" in call and difference != 0):
+            return self._answer("PRICE_DIFFERS", sku=items[0][0], difference=difference)
         new = Order(old.sale, user, items, 0, old.status, old.pay_by, 1, index, old.pay_by, items, replaces=call["order"])
         if old.status == PENDING:
             extras = tuple(extra for extra in old.extras if goods == held or extra[1] >= 0)
             new = new._replace(extras=extras, amount=goods + total(extras))
             # The version continues, and the loss of a discount is a change.
-            new = new._replace(version=old.version + (extras != old.extras))
+            new = new._replace(version=old.version + (extras != old.extras), requoted=old.requoted or extras != old.extras)
             return self._answer("OK", self._in_turn(self._exchange_unpaid(number, new, index)), items[0][0], order=number,
                                 amount=new.amount, state=PENDING, pay_by_ms=new.pay_by)
         credit, money = self._credit_for(old, held), old.paid_with or call["order"]
         # An order line that stays keeps its share of an earlier waiver.
-        stays = any(n <= dict(old.left).get(sku, 0) for sku, n in items)
-        used = min(credit, self._credit_for(old, goods) if stays else goods)
+        used = min(credit, self._credit_for(old, goods) if trade.staying else goods)
         waived = (("Difference waived", used - goods),) if used < goods else ()
         new = new._replace(extras=(("Exchange credit", -used), *waived), paid_with=money, pay_by=None)
         first = self.orders[money]
-        back = min(self._paid_for(first, credit - used), first.amount - first.refunded)
-        return self._answer("OK", self._in_turn(self._exchange_paid(number, new, back, call["restock"], index)), items[0][0],
-                            order=number, amount=0, state=PAID, paid_with=money, refunded_now=back)
+        worth = self._worth(first, old, trade.given)
+        cheaper_by = self._paid_for(first, credit - used) - min(worth.paid, worth.unassigned)
+        back = min(max(cheaper_by, 0), first.amount - first.refunded)
+        changes = self._in_turn(self._exchange_paid(number, new, back, call.get("restock", True), index))
+        return self._answer("OK", changes, items[0][0], order=number, amount=0, state=PAID, paid_with=money, refunded_now=back)
 
     def _gain(self, old: Any, items: Items) -> int:
         """What the new order lines cost beyond what was paid, unless one SKU replaces one other without gaining parts."""
@@ -124,23 +134,31 @@ class Shop(Model):
         staying = price([(sku, n) for sku, n in items if n <= dict(old.left).get(sku, 0)])
         return int(price(items) - staying - self._credit_for(old, price(old.left) - staying))
 
-    def _unpaid_growth(self, old: Any, items: Items) -> int:
-        """What more units or larger packs cost beyond the money that is held for the units that they replace."""
+    @staticmethod
+    def _trade(old: Any, items: Items) -> Trade:
         staying = tuple((sku, n) for sku, n in items if n <= dict(old.left).get(sku, 0))
-        given, taken = not_kept(old.left, staying), not_kept(items, staying)
-        before, after = self._size(given), self._size(taken)
-        if after.parts <= before.parts or (after.units <= before.units and after.pack <= before.pack):
-            return 0
-        price, first = self.sales[old.sale].price, self.orders[old.paid_with] if old.paid_with else old
+        return Trade(staying=staying, given=not_kept(old.left, staying), taken=not_kept(items, staying))
 
-        def paid_for(units: Items) -> int:
-            return int(self._paid_for(first, self._credit_for(old, price(units))))
-        money_left = max(first.amount - first.refunded - paid_for(staying), 0)
-        return int(price(taken) - min(paid_for(given), money_left))
+    def _unpaid(self, old: Any, trade: Trade, by_buyer: bool) -> int:
+        """What the new units cost beyond the money that is held for those that they replace."""
+        price, first = self.sales[old.sale].price, self.orders[old.paid_with] if old.paid_with else old
+        given, taken = price(trade.given), price(trade.taken)
+
+        def paid_for(amount: int) -> int:
+            return int(self._paid_for(first, self._credit_for(old, amount)))
+        worth = self._worth(first, old, trade.given)
+        credit = max(worth.paid - worth.unassigned, 0)
+        before, after = self._size(trade.given), self._size(trade.taken)
+        if by_buyer and after.parts > before.parts and (after.units > before.units or after.pack > before.pack):
+            money_left = max(first.amount - first.refunded - paid_for(price(trade.staying)), 0)
+            return int(taken - min(credit, money_left))
+        if credit == worth.paid or given == taken:
+            return 0
+        return int(max(taken - given, 0) + paid_for(min(taken, given)) - credit)
 
     def _size(self, items: Items) -> Size:
         packs = [n for sku, _ in items for n in in_parts([(sku, 1)], self.parts).values()]
-        return Size(units=sum(n for _, n in items), parts=sum(in_parts(items, self.parts).values()), pack=max(packs, default=0))
+        return Size(units=count_units(items), parts=sum(in_parts(items, self.parts).values()), pack=max(packs, default=0))
 
     def _refuse_exchange(self, call: Fields, old: Any, wanted: list[tuple[str, int, int]], user: str) -> Any:
         if old.status == PENDING and old.progress == "pending":
@@ -149,10 +167,12 @@ class Shop(Model):
         if old.status not in (PENDING, PAID) or not old.left or same:
             return self._answer("ORDER_NOT_EXCHANGEABLE", order_status=old.status)
         units = sum(n for _, n, _ in wanted)
-        held = (1, sum(n for _, n in old.left)) if user == old.user else (0, 0)
+        if old.status == PAID and user != old.user and units < count_units(old.left) and "restock" not in call:
+            return self._answer("AMBIGUOUS_REQUEST", field="restock")
+        held = (1, count_units(old.left)) if user == old.user else (0, 0)
         if units > held[1] and self._is_over_limit(old.sale, user, units, held):
             return self._answer("ORDER_LIMIT_REACHED", sku=wanted[0][0])
-        gone = not_kept(old.left, [line[:2] for line in wanted]) if old.status == PAID and not call["restock"] else ()
+        gone = not_kept(old.left, [line[:2] for line in wanted]) if old.status == PAID and not call.get("restock", True) else ()
         return self._short(self.sales[old.sale], wanted, not_kept(old.left, gone))
 
     def _exchange_unpaid(self, number: Any, new: Any, index: int) -> Steps:
@@ -171,7 +191,7 @@ class Shop(Model):
             yield self._status(earlier, self.orders[earlier], PAID, index, replaced_by=number, left=())
         yield from self._give_back(new.paid_with, new.paid_with, back, (), False, False, index)
 
-    # ---- chargebacks and won disputes ----
+    # ---- chargebacks, won disputes and failed refunds ----
 
     def _dispute(self, call: Fields, index: int, earliest: int, latest: int, said: Fields) -> Any:
         number, order = call["order"], self.orders.get(call["order"])
@@ -182,15 +202,13 @@ class Shop(Model):
         changes: list[Any] = [(self.totals, call["payment"], newest)] if newest != before else []
         was, now = min(before[1], order.amount), min(newest[1], order.amount)
         state, refunded = order.status, order.refunded
-        claim = self.claims.get(call["payment"], 0)
-        if now < was and now <= claim and claim > 0:
-            changes.append((self.claims, call["payment"], 0))
-        if max(now, claim) < was:
-            state, refunded = PAID, max(refunded - (was - max(now, claim)), 0)
+        if now < was and (disputed := self.disputed.get(call["payment"])):
+            state, refunded = PAID, refunded - disputed
             changes += self._in_turn(self._regain(number, refunded, index))
+        elif now < was:  # The earlier total only executed refunds of the shop, so these have failed.
+            changes.append((self.debts, call["payment"], was - now))
         elif now > refunded:
-            if refunded > was:  # It stays recorded when the dispute is won.
-                changes.append((self.claims, call["payment"], refunded))
+            changes.append((self.disputed, call["payment"], now - refunded))
             money, units = self._pair(number)
             whole = now == order.amount
             items = self.orders[units].left if whole else ()

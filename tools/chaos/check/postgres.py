@@ -7,7 +7,7 @@ other code; both must be content.
 from check.effects import order_number
 from check.invariants import NODE_CHECKS
 from check.model import utc_ms
-from check.totals import described
+from check.totals import described, is_failed_refund
 
 SAME = ("status", "version", "amount", "currency", "sale_id", "user_id", "created_index", "changed_index")
 LINKS = ("replaces", "replaced_by", "paid_with")
@@ -109,6 +109,8 @@ def _payments(case, tables, result):
         elif e.code in ("ORDER_NOT_PAYABLE", "AMOUNT_MISMATCH") and e.fields["amount"] > 0:
             wanted[e.key] = ("rejected", e)
     for row in tables["payments"]:
+        if is_failed_refund(row):
+            continue  # The checkers `witness` and `money` know which refunds have failed.
         result.looked_at += 1
         name, e = wanted.pop(row["payment_id"], (None, None))
         if e is None:

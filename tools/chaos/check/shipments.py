@@ -1,7 +1,8 @@
 """What holdfast offers agrees with the physical shelves, whose movements the clerks have noted (workload_shipments.py).
 
 - No unit is on sale that does not exist, except for losses that neither a write-off nor a count could report yet.
-- No unit stays off sale, except those that the last count missed because they were in hand.
+- No unit stays off sale, except those that the last count missed because they were in hand, and those that the platform has
+  refunded since. `on_hand` includes the latter.
 - No unit ships twice, and `shipped` is what buyers have.
 - Only a movement makes a count with `stock_version` stale.
 
@@ -14,7 +15,7 @@ from typing import Any, Optional
 
 from check.verdict import Case, Result
 
-BOOKINGS = ("adjust", "write_off", "ship", "refund")
+BOOKINGS = ("adjust", "write_off", "ship", "refund", "exchange")
 
 
 @dataclasses.dataclass
@@ -29,6 +30,7 @@ class Units:
     on_shelf: int = 0
     in_hand: int = 0
     with_buyers: int = 0
+    to_restock: int = 0  # The platform has refunded them, and they are on the shelf.
     tolerance: Tolerance = dataclasses.field(default_factory=Tolerance)
     after_count: Tolerance = dataclasses.field(default_factory=Tolerance)  # Once the latest counting is reported.
     booked_at: int = 0  # The time of the last booking.
@@ -56,12 +58,14 @@ def check_orders(case: Case, result: Result) -> None:
     succeeded = [call for call in case.history.calls if call.status == "ok"]
     left = {call.said("order"): call.get("lines")[0][1] for call in succeeded if call.op == "place"}
     for call in succeeded:
-        if call.op == "ship" or (call.op == "refund" and not call.get("shipped")):
-            order = call.get("order")
+        order = call.get("order")
+        if call.op == "ship":
             units = call.get("lines")[0][1]
-            if call.op == "ship" and units > left[order]:
+            if units > left[order]:
                 result.wrong(f"order {order} shipped {units} units, but had only {left[order]} left to ship: {call}")
             left[order] = max(0, left[order] - units)
+        elif call.op in ("refund", "exchange"):  # Each gives back one unit.
+            left[call.said("order", order)] = left.pop(order) - int(not call.get("meant")["shipped"])
 
 
 def check_shelf(sku: str, steps: list[Any], result: Result) -> None:
@@ -92,6 +96,7 @@ def apply_movement(units: Units, note: dict[str, Any]) -> None:
     units.on_shelf += note.get("on_shelf", 0)
     units.in_hand += note.get("in_hand", 0)
     units.with_buyers += note.get("with_buyers", 0)
+    units.to_restock += note.get("to_restock", 0)
     for tolerance in (units.tolerance, units.after_count):
         tolerance.too_many += note.get("lost", 0)
     if "counted" in note:
@@ -127,6 +132,9 @@ def compare_reading(units: Units, call: Any) -> Optional[str]:
         return f"orders hold {-available} units that were never on sale"
     if available > max(0, existing + units.tolerance.too_many - owed):
         return f"{available} units are on sale, but {facts}"
-    if available < existing - units.tolerance.too_few - owed:
+    if available < existing - units.tolerance.too_few - units.to_restock - owed:
         return f"only {available} units are on sale, although {facts}"
+    on_hand = call.said("on_hand", existing)
+    if not existing - units.tolerance.too_few <= on_hand <= existing + units.tolerance.too_many:
+        return f"{on_hand} units count as on hand, but {existing} exist"
     return None

@@ -11,6 +11,7 @@ from check.verdict import Result
 
 Record = dict[str, Any]
 REFUND_EVENTS = ("order.refunded", "order.partially_refunded", "order.exchanged")
+FAILED_SUFFIX = "-failed"
 TOLD_BY_EVERY_EVENT = ("amount", "extras", "replaces", "replaced_by", "paid_with", "payment_pending")
 
 
@@ -38,6 +39,20 @@ def check_sum(name: str, order: Record, result: Result) -> None:
     extras = sum(x["amount"] for x in order.get("extras", ()))
     if order.get("goods_amount", goods) != goods or order["amount"] != goods + extras:
         result.wrong(f"{name}: order lines of {goods} and extras of {extras} do not add up to its amounts: {order}")
+
+
+def is_failed_refund(payment: Record) -> bool:
+    return bool(payment["payment_id"].endswith(FAILED_SUFFIX))
+
+
+def check_debts(debts: dict[str, int], final: Record, result: Result) -> None:
+    """The money of failed refunds is listed as owed. debts: the expected amount for each payment ID."""
+    listed = {row["payment_id"].removesuffix(FAILED_SUFFIX): row["amount"] - row["refunded_amount"]
+              for row in (final.get("postgres") or {}).get("payments", ()) if is_failed_refund(row) and not row["returned_at"]}
+    for payment in sorted(debts.keys() | listed.keys()):
+        if debts.get(payment, 0) != listed.get(payment, 0):
+            result.wrong(f"refunds of {debts.get(payment, 0)} of payment {payment} have failed, "
+                         f"but {listed.get(payment, 0)} is listed as owed")
 
 
 # ---- the final orders ----

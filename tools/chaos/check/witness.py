@@ -22,7 +22,7 @@ import collections
 from check.effects import KEYLESS, Echo, first_attempts, order_position
 from check.model import EXPIRED, PAID, PENDING, REFUND_DUE, REFUNDED, utc_ms
 from check.model_shop import Shop
-from check.totals import described
+from check.totals import check_debts, described
 from history import UNKNOWN_SKU
 
 STEPS_MAX = 20_000       # of the search within one batch
@@ -349,7 +349,7 @@ class Replay:
                 stock = {}
             return [] if all(self.model.figures(sku) == v for sku, v in stock.items()) else None
         for expected, changes in self._outcomes(batch, item):
-            if not changes and fits(expected, item.said, self._unseen(item)):
+            if not changes and item.version is None and fits(expected, item.said, self._unseen(item)):
                 return [(self.keys, item.key, item.content)]
         return None
 
@@ -406,8 +406,13 @@ class Replay:
         if item.key in self.keys:
             return
         for expected, changes in self._outcomes(batch, item):
-            if changes and fits(expected, item.said, self._unseen(item)):
+            if changes and fits(expected, item.said, self._unseen(item)) and self._makes_its_event(item, changes):
                 yield [*changes, (self.keys, item.key, item.content)]
+
+    def _makes_its_event(self, item, changes):
+        """A first attempt has no answer, so its event must fit instead."""
+        return item.version is None or item.version == next(
+            (order.version for table, key, order in changes if table is self.model.orders and key == item.fields["order"]), None)
 
     # ---- saying what is wrong ----
 
@@ -472,6 +477,7 @@ class Replay:
         for number in orders.keys() - self.model.orders.keys():
             self.result.wrong(f"order {number} exists at the end, at index {order_position(number)[0]}, but was never "
                               "acknowledged")
+        check_debts(self.model.debts, self.final, self.result)
 
     def _final_differences(self, batch):
         known = [number for number in self.last_changed.get(batch.index, ()) if number in self.model.orders]
