@@ -14,7 +14,7 @@ endforeach
 install_subdir('local', install_dir: get_option('datadir') / 'holdfast',
   exclude_files: ['README.md'], exclude_directories: ['__pycache__'])
 install_subdir('chaos', install_dir: get_option('datadir') / 'holdfast',
-  exclude_files: ['README.md', 'faults/README.md', 'check/README.md'],
-  exclude_directories: ['porcupine', '__pycache__', 'faults/__pycache__', 'check/__pycache__'])
+  exclude_files: ['README.md', 'faults/README.md', 'check/README.md', 'workloads/README.md'],
+  exclude_directories: ['porcupine', '__pycache__', 'faults/__pycache__', 'check/__pycache__', 'workloads/__pycache__'])
 install_symlink('holdfast-chaos', install_dir: get_option('bindir'),
   pointing_to: '..' / get_option('datadir') / 'holdfast/chaos/holdfast-chaos')

@@ -25,14 +25,12 @@ import threading
 import time
 
 import collect
-import workload_carts
-import workload_returns
-import workload_shop
 from caller import DOUBT, OK, REFUSED, Caller, request
 from history import UNKNOWN_SKU
 from check.effects import AMBIGUOUS, KEYLESS
-from workload_shipments import Shipments
-from workload_warehouse import Warehouse
+from workloads import carts, returns, shop
+from workloads.shipments import Shipments
+from workloads.warehouse import Warehouse
 
 RETRY_S = 0.03          # between attempts; drawn between this and twice it
 READ_PATIENCE_S = 10.0  # a read has no outcome that could be in doubt: it is given up
@@ -45,21 +43,21 @@ SHORT_SALES = (SALE_SHORT, SALE_REFUND)
 MIXES = {
     "orders-hot": {"place_hot": 1},                               # one SKU, one unit an order
     "orders-many": {"place_many": 1},                             # 1-16 lines, repeated SKUs
-    "payments": {"place_short": 8, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "shop": 19},  # workload_shop.py
+    "payments": {"place_short": 8, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "shop": 19},  # workloads/shop.py
     "eligibilities": {"grant": 5, "revoke": 1, "place_rights": 4},
     "leases": {"lease": 1},                                       # acquire, renew, release, with tokens
     "reads": {"place_hot": 2, "place_many": 1, "read_strong": 4, "read_local": 4, "read_order": 2},
     "adjustments": {"adjust": 3, "place_many": 4, "place_limits": 2, "read_strong": 1, "pause": 1},
 }
 MIXES["mixed"] = {name: sum(m.get(name, 0) for m in MIXES.values()) for mix in list(MIXES.values()) for name in mix}
-# Not a part of "mixed", because nobody but the warehouse may change the stock (workload_warehouse.py).
+# Not a part of "mixed", because nobody but the warehouse may change the stock (workloads/warehouse.py).
 MIXES["warehouse"] = {"buy": 1}
-# Nor is this one, because it needs a catalogue sale (workload_carts.py).
+# Nor is this one, because it needs a catalogue sale (workloads/carts.py).
 MIXES["carts"] = {"place_cart": 8, "place_short": 2, "pay": 5, "cancel": 2, "refund": 2, "pay_late": 2, "adjust": 1,
                   "read_strong": 1, "read_order": 1}
-# Nor is this one, because it has its own checker (workload_returns.py).
+# Nor is this one, because it has its own checker (workloads/returns.py).
 MIXES["returns"] = {"buy_cart": 3, "book_return": 2}
-# Nor is this one, for the same reason (workload_shipments.py).
+# Nor is this one, for the same reason (workloads/shipments.py).
 MIXES["shipments"] = {"buy_from_shelf": 1}
 KINDS = tuple(MIXES)
 
@@ -101,9 +99,9 @@ class Workload:
         self.skus = [f"sku-{i}" for i in range(max(2, options.skus))]
         self.key_stem = f"{options.seed}-{int(time.time() * 1000):x}"
         self.threads = []
-        self.shop = None                     # what workload_shop.py sells, if the mix has it
+        self.shop = None                     # what workloads/shop.py sells, if the mix has it
         self.warehouse = Warehouse(self.skus[:64], options.units, history) if options.kind == "warehouse" else None
-        self.returns = workload_returns.Returns(self.skus) if options.kind == "returns" else None
+        self.returns = returns.Returns(self.skus) if options.kind == "returns" else None
         self.shipments = Shipments(self.skus[:64], options.units) if options.kind == "shipments" else None
         self.may_hold = False                # after a rollback: a call that still gets ON_HOLD at the end is given up
         self.on_hold = False                 # that has happened
@@ -132,10 +130,10 @@ class Workload:
                                "offers": offers(units_per_order_max=3, oversell_allowance=2)})):
             client.must("sale_put", sale=sale, definition={**far, "title": sale, **more})
         if "shop" in MIXES[self.options.kind]:
-            self.shop = workload_shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms)
+            self.shop = shop.Shop(self.cluster.postgres is not None, self.options.payment_timeout_ms)
             self.shop.prepare(client.must, {**far, **short})
         if self.options.kind in ("carts", "returns"):
-            workload_carts.prepare(client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
+            carts.prepare(client, {**far, "payment_timeout_ms": self.options.payment_timeout_ms})
         if self.warehouse:
             self.warehouse.prepare()
         if self.shipments:
@@ -185,8 +183,8 @@ class Workload:
             thread.join(2 * self.options.attempt_s + 5)
         left = self.tally["unknown"] + len(self.history.open)
         if not left and not self.may_hold:
-            sales = (*SHORT_SALES, workload_shop.SALE) if self.shop else SHORT_SALES
-            sales += (workload_carts.SALE,) if self.options.kind in ("carts", "returns", "shipments") else ()
+            sales = (*SHORT_SALES, shop.SALE) if self.shop else SHORT_SALES
+            sales += (carts.SALE,) if self.options.kind in ("carts", "returns", "shipments") else ()
             collect.wait_for_deadlines(self.cluster, sales, max(10.0, end - time.monotonic()))
         self.history.note(f"settled: {left} calls without an answer", unsettled=left)
         return left
@@ -215,7 +213,7 @@ class Client:
         mix = MIXES[workload.options.kind]
         mix = {name: weight for name, weight in mix.items() if name != "shop" or workload.shop}
         self.choices, self.weights = list(mix), list(mix.values())
-        self.clerk = workload.shop and workload_shop.Clerk(workload.shop, self.random, self._user)
+        self.clerk = workload.shop and shop.Clerk(workload.shop, self.random, self._user)
 
     # ---- asking ----
 
@@ -275,7 +273,7 @@ class Client:
             self.w.order_skus[order["id"]] = call["lines"][0][0]
             with self.w.lock:
                 self.w.orders.append(order)
-                if call["sale"] in (*SHORT_SALES, workload_shop.SALE, workload_carts.SALE) and self.random.random() < 0.3:
+                if call["sale"] in (*SHORT_SALES, shop.SALE, carts.SALE) and self.random.random() < 0.3:
                     self.w.late.append((time.monotonic() + self.w.options.payment_timeout_ms / 1000 * 1.2, order))
         if self.clerk and a.kind == OK:
             self.clerk.learn(call, a.fields)
@@ -347,7 +345,7 @@ class Client:
         return "place", {"sale": SALE_LONG, "user": self._user(), "lines": self._lines(most, 3)}
 
     def _place_cart(self):
-        return "place", workload_carts.draw_cart(self.random, self.w.skus, self._user())
+        return "place", carts.draw_cart(self.random, self.w.skus, self._user())
 
     def _place_short(self):
         return "place", {"sale": self.random.choice(SHORT_SALES), "user": self._user(), "lines": self._lines(3, 2)}

@@ -1,4 +1,4 @@
-"""What holdfast records as refunded agrees with what the shop meant and the payment platform did (workload_shipments.py).
+"""What holdfast records as refunded agrees with what the shop meant and the payment platform did (workloads/shipments.py).
 
 - A refund or an exchange returns the amount that the shop meant, whether it was stated or not.
 - The refunded total of an order is what its buyer has received or is owed. It does not fall when a refund fails.

@@ -1,4 +1,4 @@
-"""A unit that was returned goes on sale once, even if PostgreSQL has lost its refund (workload_returns.py).
+"""A unit that was returned goes on sale once, even if PostgreSQL has lost its refund (workloads/returns.py).
 
 - No order is refunded with restocking twice.
 - The units that are available, reserved or with buyers do not exceed those that were received.

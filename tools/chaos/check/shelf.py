@@ -1,4 +1,4 @@
-"""holdfast's stock agrees with the units that physically exist, which the warehouse has noted (workload_warehouse.py).
+"""holdfast's stock agrees with the units that physically exist, which the warehouse has noted (workloads/warehouse.py).
 
 - A count with `sold` corrects the total exactly. One with only an ETag may correct less, but never more or the wrong way.
 - A count is refused only if orders hold more units than exist.

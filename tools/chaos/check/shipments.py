@@ -1,4 +1,4 @@
-"""What holdfast offers agrees with the physical shelves, whose movements the clerks have noted (workload_shipments.py).
+"""What holdfast offers agrees with the physical shelves, whose movements the clerks have noted (workloads/shipments.py).
 
 - No unit is on sale that does not exist, except for losses that neither a write-off nor a count could report yet.
 - No unit stays off sale, except those that the last count missed because they were in hand, and those that the platform has

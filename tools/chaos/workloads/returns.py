@@ -10,8 +10,8 @@ import time
 from collections.abc import Callable
 from typing import Any, Optional
 
-import workload_carts
 from caller import OK, Attempt
+from workloads import carts
 
 RETURN_AFTER_S = 3.0
 RETURN_SHARE = 0.5
@@ -44,7 +44,7 @@ class Returns:
                 payment = self.unpaid.popleft()
                 return "pay", payment, paid
         sku = chance.choice(self.skus)
-        return "place", {"sale": workload_carts.SALE, "user": "guest", "lines": [[sku, 1]], "prices": {sku: 100}}, placed
+        return "place", {"sale": carts.SALE, "user": "guest", "lines": [[sku, 1]], "prices": {sku: 100}}, placed
 
     def book_return(self, chance: random.Random) -> Call:
         """Books a parcel that has arrived, or else an earlier one again, mostly an old one."""

@@ -5,7 +5,7 @@ of staff and of buyers compete for the last unit or meet a chargeback, and a kit
 and records the calls.
 
 The shop omits optional fields at random, and states one when holdfast asks for it. It records no shipments, so it omits `restock`
-only where the default is what it means. workload_shipments.py has the shop that ships.
+only where the default is what it means. shipments.py has the shop that ships.
 
 Three rules keep every history decidable:
 

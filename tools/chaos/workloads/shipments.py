@@ -18,11 +18,11 @@ import random
 import threading
 from typing import Any, Optional
 
-import workload_carts
 from caller import OK, REFUSED, Attempt
 from check.effects import AMBIGUOUS
-from payment_platform import Payment
-from workload_returns import CURRENCY, Call
+from workloads import carts
+from workloads.payment_platform import Payment
+from workloads.returns import CURRENCY, Call
 
 INCIDENT_SALE = "incidents"  # Its carts do not expire during a run.
 PRICE = 100
@@ -316,7 +316,7 @@ class Shipments:
         self.paid: dict[str, list[PaidOrder]] = {sku: [] for sku in skus}  # Buyers only append.
 
     def prepare(self, client: Any, definition: dict[str, Any]) -> None:
-        workload_carts.prepare(client, definition)
+        carts.prepare(client, definition)
         client.must("sale_put", sale=INCIDENT_SALE, definition={**definition, "catalogue": True, "payment_timeout_ms": 3_600_000})
         for sku in INCIDENTS:
             client.must("sku_put", sku=sku, title=sku)
@@ -337,7 +337,7 @@ class Shipments:
                     return "cancel", {"order": order.fields["order"]}, None
                 return "pay", payment_for(order), paid
         sku, units = chance.choice(self.skus), chance.randint(1, 3)
-        return "place", cart(workload_carts.SALE, sku, units), placed
+        return "place", cart(carts.SALE, sku, units), placed
 
     def run_clerk(self, client: Any, clerk: int, stopping: threading.Event) -> None:
         """`clerk` counts from 0. The incidents are played to their end, even after `stopping`."""

@@ -1,8 +1,8 @@
-"""The money of one order at the payment platform, as it really is. workload_shipments.py moves it, and reports it to holdfast."""
+"""The money of one order at the payment platform, as it really is. shipments.py moves it, and reports it to holdfast."""
 import dataclasses
 from typing import Any
 
-from workload_shop import CURRENCY, FIRST_AS_OF
+from workloads.shop import CURRENCY, FIRST_AS_OF
 
 
 @dataclasses.dataclass
