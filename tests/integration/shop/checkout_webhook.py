@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Which webhook counts as the checkout service, and what staff are therefore told about refunds.
+"""Which webhook counts as the checkout service, and what staff are therefore told about refunds and free offers.
 
 Usage: checkout_webhook.py BUILD
 """
 import harness
 from clusters.persisting import cluster_with_postgres, wait_persisted
+from holdfastctl import USAGE
 from skips import require_postgres
 
 ORIGIN = "http://127.0.0.1:9"  # no relay runs, so nothing is sent
@@ -25,6 +26,22 @@ SCHEMA_33 = """
                      FROM holdfast.newer()';
     CREATE VIEW public.shops_own AS SELECT sink FROM holdfast.sink_status();
     DELETE FROM holdfast.schema_migrations WHERE version > 33"""
+
+
+def check_free_offers(cluster):
+    """The service takes the address and the delivery charge with the payment."""
+    def put(sale, *options, **expected):
+        cluster.ctl("sale", "put", sale, "--currency", "EUR", "--opens", "now", "--closes", "+1h", *options, **expected)
+
+    refused = {"status": USAGE, "says": ("--free-orders-wait", "--reset free-orders-wait")}
+    put("samples", "--offer", "A=0", **refused)
+    put("samples", "--offer", "A=0", "--free-orders-wait")
+    put("tickets", "--offer", "A=100")
+    put("tickets", "--offer", "A=0", **refused)
+    put("tickets", "--offer", "A=0", "--reset", "free-orders-wait")
+    for sale, status in ("samples", "pending_payment"), ("tickets", "paid"):
+        cluster.ctl("sale", "put", sale, "--title", "Free")
+        assert cluster.ctl_json("order", "place", sale, "--user", "bob", "--line", "A")["status"] == status
 
 
 def main():
@@ -53,7 +70,9 @@ def main():
             assert ("not mail addresses" in said) == (name == "checkout"), (name, path, said)
             cluster.ctl("webhook", "remove", name, "--yes", *database)
 
+        cluster.ctl("sale", "put", "S", "--offer", "A=0")
         cluster.ctl("webhook", "add", "checkout", ORIGIN + "/events/holdfast", *database)
+        check_free_offers(cluster)
         server.sql(SCHEMA_33, url)
         cluster.ctl("migrate", "up", *database)
         expect(True)

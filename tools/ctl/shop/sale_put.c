@@ -17,6 +17,7 @@
 #include "proto/command/command.h"
 #include "proto/json/sale_document.h"
 #include "proto/record/sale_options.h"
+#include "tools/ctl/cluster/sinks.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/money.h"
 #include "tools/ctl/shop/sale_catalogue.h"
@@ -356,6 +357,32 @@ static bool names_only_ends(const struct wish *w)
            named == json_object_size(w->flags) + json_object_size(w->file);
 }
 
+static bool pays_free_orders_at_once(const struct command_sale *sale)
+{
+    for (uint32_t i = 0; i < sale->offers_count; i++) {
+        if (sale->offers[i].unit_price == 0) {
+            return !sale->free_orders_wait;
+        }
+    }
+    return false;
+}
+
+/* The checkout service takes the address and the delivery charge with the payment, so there a free offer has two meanings. */
+static enum ctl_exit check_free_offers(const struct wish *w, const struct command_sale *old,
+                                       const struct command_sale *sale)
+{
+    bool is_stated = json_object_get(w->flags, "free_orders_wait") != nullptr ||
+                     json_object_get(w->file, "free_orders_wait") != nullptr;
+    if (is_stated || !pays_free_orders_at_once(sale) || pays_free_orders_at_once(old) ||
+        sinks_find_refunder(w->ctl) != REFUNDER_CHECKOUT) {
+        return CTL_OK;
+    }
+    return ctl_usage(w->ctl,
+                     "the checkout service asks for the address and charges delivery only with a "
+                     "payment. Add --free-orders-wait to send free orders through it, or "
+                     "--reset free-orders-wait if they need neither");
+}
+
 /* The attempt `number`, from 1. *again: somebody was faster. */
 static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
 {
@@ -384,6 +411,7 @@ static enum ctl_exit attempt(const struct wish *w, int number, bool *again)
     if (present != NULL) {
         sale_definition_read(present, &old);
     }
+    rv = rv == CTL_OK ? check_free_offers(w, &old, sale) : rv;
     struct reply reply = {0};
     if (rv == CTL_OK && present != NULL && !expected && !incomplete &&
         (present->phase != SALE_CLOSED || names_only_ends(w)) &&
