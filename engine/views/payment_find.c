@@ -57,3 +57,8 @@ struct payment_orders engine_find_payment_orders(const struct engine *e, struct 
     }
     return found;
 }
+
+bool engine_remembers_payment(const struct engine *e, int64_t paid_ms)
+{
+    return paid_ms > e->root->time_ms - (int64_t)e->root->idempotency_retention_ms;
+}

@@ -183,6 +183,6 @@ void orders_pay(struct exchange *x)
     c.payment.order_version = (uint64_t)version;
     if (body_is_good(x, &f)) {
         c.key = json_payment_keep_id(id, key);
-        payment_submit_report(x, &c, paid);
+        payment_submit_once(x, &c, paid);
     }
 }

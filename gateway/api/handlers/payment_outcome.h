@@ -36,5 +36,7 @@ void payment_submit_progress(struct exchange *x, struct command *c);
 void payment_find_order(struct exchange *x, struct command *c, struct str reference);
 /* The same for a report or a refund that names no order: finds the order that its payment ID has paid. */
 void payment_find_by_id(struct exchange *x, struct command *c);
+/* As payment_submit_report, but an old payment that has paid another order is refused, although the engine has forgotten it. */
+void payment_submit_once(struct exchange *x, struct command *c, exchange_reply_cb done);
 
 #endif

@@ -15,13 +15,16 @@
  * answer refuses the report, and the paid orders with the reference are tried, newest first.
  *
  * An event without an order is looked up by its payment ID alone, because the engine forgets that ID after the retention time.
- * If either search needs PostgreSQL and that cannot answer, the event gets 503. */
+ * So is a report that has an order, lest an old payment pay a second one. Only a report with an order ID and without an old
+ * paid_at goes straight to the engine, because the payments of a rush must not depend on PostgreSQL.
+ * If any search needs PostgreSQL and that cannot answer, the event gets 503. */
 #include "gateway/api/handlers/payment_outcome.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "gateway/api/response.h"
 #include "gateway/api/upstream/upstream.h"
 #include "proto/command/command.h"
@@ -154,22 +157,58 @@ static void applied_or_other(struct exchange *x, const struct command *c, const 
 
 /* ---- the payment ID alone ---- */
 
-static void found_by_id(struct exchange *x, const Holdfast__Response *r)
+/* A younger payment is not looked up at all. For an older one, the node decides by the retention time. */
+constexpr int64_t RECENT_PAYMENT_MS = 5 * 60 * INT64_C(1000);
+
+static bool is_recent(const struct command *c)
+{
+    return c->payment.paid_ms > clock_wall_ms() - RECENT_PAYMENT_MS;
+}
+
+/* Reads the waiting command, and the order that its payment has paid or 0. Returns false after responding. */
+static bool read_search(struct exchange *x, const Holdfast__Response *r, struct command *c,
+                        uint64_t *order)
 {
     /* A leader of release 0.7.0 cannot search, so the engine decides by what it remembers. */
     bool is_unsupported = r != nullptr && r->status == HOLDFAST__STATUS__STATUS_MALFORMED;
     if (!is_unsupported && !upstream_found(x, r)) {
+        return false;
+    }
+    *order = is_unsupported ? 0 : r->orders->paid_order;
+    CHECK(command_decode(c, x->command.bytes, x->command.size) == 0);
+    return true;
+}
+
+static void search_by_id(struct exchange *x, const struct command *c, exchange_response_cb done)
+{
+    char payment[KEY_SIZE_MAX + 1];
+    Holdfast__List list = HOLDFAST__LIST__INIT;
+    CHECK(str_copy(payment, sizeof payment, payment_id(c)));
+    list.payment = payment;
+    list.archive = true;
+    if (c->kind == COMMAND_PAYMENT_REPORT && c->payment.order != 0) {
+        list.from_ms = c->payment.paid_ms;
+    }
+    if (keep_command(x, c)) {
+        upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, UPSTREAM_NEWEST | UPSTREAM_ALL,
+                      done);
+    }
+}
+
+/* x->refusal_memory has the event's reference, or is empty. */
+static void found_by_id(struct exchange *x, const Holdfast__Response *r)
+{
+    struct command c;
+    uint64_t order = 0;
+    if (!read_search(x, r, &c, &order)) {
         return;
     }
-    uint64_t order = is_unsupported ? 0 : r->orders->paid_order;
-    struct command c;
-    CHECK(command_decode(&c, x->command.bytes, x->command.size) == 0);
     if (c.kind == COMMAND_PAYMENT_REFUNDED) {
         if (order != 0) {
             c.payment_refunded.order = order;
         }
         payment_submit_refund(x, &c);
-    } else if (order != 0) {
+    } else if (order != 0 && order != c.payment.order) {
         payment_ignore_reused(x, &c);
     } else {
         payment_submit_report(x, &c,
@@ -177,25 +216,36 @@ static void found_by_id(struct exchange *x, const Holdfast__Response *r)
     }
 }
 
-/* x->refusal_memory has the event's reference, or is empty. */
-static void search_by_id(struct exchange *x, const struct command *c)
-{
-    char payment[KEY_SIZE_MAX + 1];
-    CHECK(str_copy(payment, sizeof payment, payment_id(c)));
-    if (!keep_command(x, c)) {
-        return;
-    }
-    Holdfast__List list = HOLDFAST__LIST__INIT;
-    list.payment = payment;
-    list.archive = true;
-    upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, UPSTREAM_NEWEST | UPSTREAM_ALL,
-                  found_by_id);
-}
-
 void payment_find_by_id(struct exchange *x, struct command *c)
 {
     x->refusal_memory[0] = '\0';
-    search_by_id(x, c);
+    search_by_id(x, c, found_by_id);
+}
+
+static void found_for_order(struct exchange *x, const Holdfast__Response *r)
+{
+    struct command c;
+    uint64_t order = 0;
+    if (!read_search(x, r, &c, &order)) {
+        return;
+    }
+    if (order == 0 || order == c.payment.order) {
+        payment_submit_report(x, &c, x->command.done);
+        return;
+    }
+    /* The engine would have refused it so within the retention time. */
+    x->command.done(x, &c,
+                    &(struct reply){.result = RESULT_IDEMPOTENCY_KEY_REUSED, .index = r->index});
+}
+
+void payment_submit_once(struct exchange *x, struct command *c, exchange_reply_cb done)
+{
+    if (c->payment.paid_ms == 0 || is_recent(c)) {
+        payment_submit_report(x, c, done);
+        return;
+    }
+    x->command.done = done;
+    search_by_id(x, c, found_for_order);
 }
 
 /* ---- the order that fits ---- */
@@ -215,7 +265,7 @@ static void found(struct exchange *x, const Holdfast__Response *r)
         if (r->orders->paid_order != 0) {
             payment_submit_refund(x, &c);
         } else { /* the payment may have paid an order with another reference */
-            search_by_id(x, &c);
+            search_by_id(x, &c, found_by_id);
         }
         return;
     }
@@ -230,10 +280,14 @@ static void found(struct exchange *x, const Holdfast__Response *r)
     c.payment.order = order;
     if (order == 0) {
         c.payment.unreadable = describe(c.payment.unreadable, x->refusal_memory, text);
-        search_by_id(x, &c);
-        return;
     }
-    payment_submit_report(x, &c, r->orders->paid_order != 0 ? payment_applied : applied_or_other);
+    if (r->orders->paid_order != 0) {
+        payment_submit_report(x, &c, payment_applied);
+    } else if (order != 0 && is_recent(&c)) {
+        payment_submit_report(x, &c, applied_or_other);
+    } else { /* the payment may have paid an order with another reference */
+        search_by_id(x, &c, found_by_id);
+    }
 }
 
 void payment_find_order(struct exchange *x, struct command *c, struct str reference)

@@ -110,7 +110,7 @@ static void record(struct exchange *x, const struct payment_body *body, struct s
     } else if (body->refunded) {
         payment_submit_refund(x, &c);
     } else {
-        payment_submit_report(x, &c, payment_applied);
+        payment_submit_once(x, &c, payment_applied);
     }
 }
 

@@ -106,6 +106,12 @@ void payment_reads_take(struct order_read *r)
 {
     const struct group *g = r->owner->group;
     const struct engine *e = g->engine;
+    int64_t paid_ms = r->list.filter.from_ms;
+    r->list.filter.from_ms = 0; /* it selects no orders */
+    if (paid_ms != 0 && engine_remembers_payment(e, paid_ms)) {
+        respond(r, 0);
+        return;
+    }
     r->payment = engine_find_payment_orders(e, str_from(r->list.payment));
     bool has_database = engine_has_database(e);
     bool has_rows = has_database && engine_events_first(e) > 1;

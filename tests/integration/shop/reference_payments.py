@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Events that name a reference or no order stay with the order that their payment paid, after the stored response has expired.
+"""Events that name a reference, no order or another order stay with the order that their payment paid, after the stored response has expired.
 
 Usage: reference_payments.py BUILD [NAME …]
 """
@@ -8,6 +8,7 @@ import itertools
 import harness
 from clients.demo_shop import audit, http, report, to_return
 from demo_cluster import DEMO, ctl, demo
+from holdfastctl import REFUSED
 from processes import wait
 
 NAMES = (f"n{number}" for number in itertools.count())
@@ -59,6 +60,20 @@ def check_events(reference, orders):
     assert not to_return()
 
 
+def check_second_order(payment):
+    """The payment has paid the order with the same ID, and the engine has forgotten it."""
+    other, long_ago = place("bob", "second"), "2020-01-01T00:00:00Z"
+    expect("succeeded", payment, "second", "ignored", None)
+    event = report(next(NAMES), other, payment, paid_at=long_ago)
+    assert (event["outcome"], event["reason"]) == ("ignored", "IDEMPOTENCY_KEY_REUSED"), event
+    body = {"payment_id": payment, "amount": 1000, "currency": "EUR", "paid_at": long_ago}
+    assert http("POST", f"/v1/orders/{other}/pay", body, status=422)["payment_state"] == "not_recorded"
+    DEMO.ctl("order", "pay", other, "--idempotency-key", payment, status=REFUSED, says=f"has already paid order {payment}")
+    assert http("GET", f"/v1/orders/{other}")["status"] == "pending_payment" and not to_return()
+    assert report(next(NAMES), payment, payment, paid_at=long_ago)["outcome"] == "paid"
+    assert report(next(NAMES), other, next(NAMES), paid_at=long_ago)["outcome"] == "paid"
+
+
 def test_orders_in_memory():
     """It runs first, because PostgreSQL is not asked until an order has left memory."""
     orders = buy_six("ann")
@@ -98,8 +113,7 @@ def test_archived_orders():
     expect("refunded", wrong, None, "refunded", right)
     expect("refunded", "never'paid", None, "ignored", None)
     assert ctl("payment", "refunded", by_staff, "--total", "1000", "--currency", "EUR")["order_id"] == by_staff
-    other = place("bob", "second")
-    expect("succeeded", reused, "second", "paid", other)  # With another reference, the ID is that of a new payment.
+    check_second_order(reused)
     audit()
 
 

@@ -18,6 +18,7 @@
 #include "tools/ctl/core/shell.h"
 #include "tools/ctl/shop/exchange_lines.h"
 #include "tools/ctl/shop/item_options.h"
+#include "tools/ctl/shop/payment.h"
 
 #define CHANGED "order_id=ORDER, status, amount:money, currency, pay_by, log_index, replayed"
 
@@ -209,6 +210,24 @@ static enum ctl_exit check_listed(struct ctl *ctl, const Holdfast__Order *o, con
     } else {
         ctl_hint("docs/guides/payments.md, A payment that was recorded wrongly");
     }
+    return CTL_REFUSED;
+}
+
+/* The engine forgets a payment's ID after the retention time, and would let it pay a second order. An outage of PostgreSQL must
+ * not stop payments, so the ID then counts as new. */
+static enum ctl_exit check_unused(struct ctl *ctl, const Holdfast__Order *o, const char *id)
+{
+    uint64_t paid = payment_look_up_order(ctl, id);
+    if (paid == 0 || paid == o->id || paid == o->replaced_by) {
+        return CTL_OK;
+    }
+    char order[ORDER_ID_TEXT_SIZE];
+    order_id_format(paid, order);
+    ctl_print_problem(ctl, PROBLEM_IDEMPOTENCY_KEY_REUSED);
+    ctl_say("refused: %s: payment %s has already paid order %s",
+            result_code(RESULT_IDEMPOTENCY_KEY_REUSED), id, order);
+    ctl_hint("give another payment an id of its own, or see docs/reference/payment-rules.md, "
+             "Move a payment to another order");
     return CTL_REFUSED;
 }
 
@@ -404,6 +423,7 @@ enum ctl_exit order_pay_run(struct ctl *ctl)
     rv = rv == CTL_OK && id != NULL ? find_payment(ctl, id, &pages, &listed) : rv;
     rv = rv == CTL_OK && listed != NULL ? check_listed(ctl, o, id, listed) : rv;
     rv = rv == CTL_OK ? check_payment(ctl, o, &command) : rv;
+    rv = rv == CTL_OK && id != nullptr && listed == nullptr ? check_unused(ctl, o, id) : rv;
     bool is_new = id != NULL && listed == NULL && is_payable(o);
     ctl_free(pages.page);
     ctl_free(response);

@@ -1,4 +1,6 @@
 /* payment returned|refunded: money that goes back to the buyers. */
+#include "tools/ctl/shop/payment.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -67,12 +69,30 @@ enum ctl_exit payment_returned_run(struct ctl *ctl)
     return CTL_OK;
 }
 
-/* Finds the order that a payment has paid, which the engine forgets after the retention time. *order stays 0 if there is none. */
-static enum ctl_exit find_paid_order(struct ctl *ctl, const char *payment, uint64_t *order)
+static Holdfast__List list_of_payment(const char *payment)
 {
     Holdfast__List list = HOLDFAST__LIST__INIT;
     list.archive = true;
     list.payment = ctl_lend(payment);
+    return list;
+}
+
+uint64_t payment_look_up_order(struct ctl *ctl, const char *payment)
+{
+    Holdfast__List list = list_of_payment(payment);
+    Holdfast__Response *response;
+    const char *wrong;
+    enum ctl_exit rv =
+        ctl_ask_quietly(ctl, ASK(LIST_ORDERS, &list, CLIENT_TARGET_LEADER), &response, &wrong);
+    uint64_t order = rv == CTL_OK ? response->orders->paid_order : 0;
+    ctl_free(response);
+    return order;
+}
+
+/* Finds the order that a payment has paid, which the engine forgets after the retention time. *order stays 0 if there is none. */
+static enum ctl_exit find_paid_order(struct ctl *ctl, const char *payment, uint64_t *order)
+{
+    Holdfast__List list = list_of_payment(payment);
     const struct ctl_question *question = ASK(LIST_ORDERS, &list, CLIENT_TARGET_LEADER);
     Holdfast__Response *response;
     const char *wrong;
