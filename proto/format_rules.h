@@ -48,8 +48,8 @@
     RULE(FAILED_REFUND_STAYS_OWED,  10, "the failure of a recorded refund erases the debt, and the order can ship again") \
     RULE(CHARGEBACK_FINDS_ORDER,    10, "without a database, a payment ID can be forgotten while its order is in memory") \
     RULE(PAYMENT_FITS_ITS_ORDER,    10, "a payment without an order version, or a buyer's replacement, can keep outdated extras") \
-    RULE(UNNAMED_PAYMENT_IS_REVIEWED, 10, "a second event without a payment ID is listed for refund without a review") \
-    RULE(CARTS_LEAVE_DRAWN_UNITS,   10, "a cart can take the units that the entries of a draw wait for") \
+    RULE(UNNAMED_PAYMENT_IS_REVIEWED, 10, "a payment is listed for refund without a review although it or the order's payment has no ID") \
+    RULE(SALES_LEAVE_DRAWN_UNITS,   10, "a cart or another drop can take the units that the entries of a draw or a paused sale wait for") \
     RULE(CLOSED_SALE_GETS_NO_STOCK, 10, "a closed sale can take units that arrived after it closed") \
     RULE(LOST_EXCHANGE_IS_REFUSED,  10, "a restock of an order whose exchange was lost succeeds without restocking") \
     RULE(REFUSAL_SPARES_OTHERS,     10, "the refused recall of one outdated order can make another one unknown")

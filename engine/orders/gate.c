@@ -37,22 +37,24 @@ enum gate_rule {
     FLOOR =
         512, /* a cart leaves the safety stock, and backorders nothing that entries wait for; since format 9 */
     CART_AWAITED = 1024, /* as AWAITED, but only for a cart; since format 10 */
+    /* A drop leaves enough for the entries of other sales that give no turns now; since format 10. */
+    DROP_AWAITED = 2048,
 };
 
 /* The sale is open for it, so it competes as any order does. */
 #define AS_ORDER (AWAITED | NEXT_SALE)
 /* The shop decides whom it serves, but it cannot pass an entry that fits. */
-#define BY_STAFF (OPEN_SALE | AWAITED | NEXT_SALE)
+#define BY_STAFF (OPEN_SALE | AWAITED | DROP_AWAITED | NEXT_SALE)
 /* The order was placed under these rules, and a payment adds no order. */
 #define AS_PLACED (OPEN_SALE | DENIAL | QUANTITIES | TRIES)
 /* Its claim on the units is older than that of any entry or sale. */
-#define AS_FIRST (TURNS | AWAITED | CART_AWAITED | NEXT_SALE)
+#define AS_FIRST (TURNS | AWAITED | CART_AWAITED | DROP_AWAITED | NEXT_SALE)
 
 static const unsigned exemptions[] = {
     [WAY_ORDER] = AS_ORDER,
     [WAY_REPLACEMENT] = AS_ORDER,
     /* turn.c has chosen this entry. */
-    [WAY_TURN] = AS_ORDER | TURNS,
+    [WAY_TURN] = AS_ORDER | TURNS | DROP_AWAITED,
     /* The units were sold before, so an exchange needs no open sale. */
     [WAY_BUYER_ADDS] = OPEN_SALE,
     /* A user who gets no more than before is not refused by limits that were lowered since. */
@@ -278,13 +280,25 @@ void order_request_demand(const struct engine *e, const struct order_request *q,
     }
 }
 
-/* Whether the request is for a cart that may have to leave units of the part to entries. Without a draw or a waiting line, this
- * reads no further record. */
-static inline bool cart_meets_entries(const struct engine *e, const struct order_request *q,
-                                      uint32_t part)
+/* False: no entry wants the part, which an ordinary rush learns without reading a further record. */
+static inline bool may_have_entries(const struct engine *e, uint32_t part)
 {
-    return (sku_at(e, part)->waited != 0 || e->draws.root != 0) && sale_is_catalogue(e, q->sale) &&
-           applies(q->way, CART_AWAITED) && rule_in_force(e, RULE_CARTS_LEAVE_DRAWN_UNITS);
+    return sku_at(e, part)->waited != 0 || e->draws.root != 0;
+}
+
+/* The units of a part that a request must leave to entries, whether or not it is their turn. */
+static int64_t units_awaited(const struct engine *e, const struct order_request *q, uint32_t part)
+{
+    if (applies(q->way, AWAITED) && rule_in_force(e, RULE_AWAITED_UNITS_STAY)) {
+        return turn_units_awaited(e, part);
+    }
+    if (!may_have_entries(e, part) || !rule_in_force(e, RULE_SALES_LEAVE_DRAWN_UNITS)) {
+        return 0;
+    }
+    if (sale_is_catalogue(e, q->sale)) {
+        return applies(q->way, CART_AWAITED) ? turn_units_awaited(e, part) : 0;
+    }
+    return applies(q->way, DROP_AWAITED) ? turn_units_awaited_elsewhere(e, part, q->sale) : 0;
 }
 
 /* How many of these free units of a part the waiting entries and other sales leave to a request. */
@@ -294,9 +308,7 @@ static int64_t units_unclaimed(const struct engine *e, const struct order_reques
     if (applies(q->way, TURNS) && sku_at(e, part)->waited != 0) {
         free = turns_leave(e, part, free);
     }
-    bool yields = (applies(q->way, AWAITED) && rule_in_force(e, RULE_AWAITED_UNITS_STAY)) ||
-                  cart_meets_entries(e, q, part);
-    int64_t awaited = yields ? turn_units_awaited(e, part) : 0;
+    int64_t awaited = units_awaited(e, q, part);
     if (awaited > 0) {
         /* The entries' offers may have no oversell allowance. */
         int64_t spare = sku_at(e, part)->available - awaited;
@@ -331,8 +343,7 @@ static inline int64_t units_free(const struct engine *e, const struct order_requ
     int64_t allowance =
         sale_is_catalogue(e, q->sale) ? cart_allowance(e, q, part) : offer_allowance;
     int64_t free = sku_at(e, part)->available + allowance;
-    bool is_contested =
-        q->way != WAY_ORDER || sku_at(e, part)->waited != 0 || cart_meets_entries(e, q, part);
+    bool is_contested = q->way != WAY_ORDER || may_have_entries(e, part);
     if (free > 0 && is_contested) {
         free = units_unclaimed(e, q, part, allowance, free);
     }

@@ -20,7 +20,8 @@
  *
  * Since format 6 a listed payment has a reason for review (enum payment_review) if it may have paid its order after all, because
  * the order, or the ID of the order's payment, is gone. Since format 9 that includes the losses of PostgreSQL (order_outdated.c).
- * Since format 10 it includes an event without a payment ID, which may be the second event about the order's payment.
+ * Since format 10 it includes every refused payment that has no payment ID, or whose order's payment has none: another report may
+ * describe the same money.
  *
  * A report is classified by what is known of its payment, then checked (payment_check.c) and applied (payment_settle.c).
  * payment_older.c decides in format 1.
@@ -171,7 +172,7 @@ static void apply(struct engine *e, const struct intent *in, const struct report
         payment_settle(e, slot, c, outcome);
     }
     if (outcome.result == RESULT_OK) {
-        order_payment_edit(e, slot)->key = in->key;
+        payment_attach(e, slot, in);
     }
     if (must_be_returned(c, outcome)) {
         returnable_add(e, in, returnable_why(e, slot, c, outcome.result), report->refunded);

@@ -14,6 +14,7 @@
 #include "engine/recovery/hold.h"
 #include "engine/state/derived.h"
 #include "engine/state/status.h"
+#include "proto/record/tool_key.h"
 
 struct hash128 payment_key(const struct engine *e, struct str id)
 {
@@ -65,18 +66,28 @@ void returnable_settle(struct engine *e, uint32_t slot, struct str by, int64_t t
     due_heap_put(&e->returned, slot, (int64_t)p->returned);
 }
 
+/* Whether a substitute stands for the payment's ID: the ID of its event, or a key that holdfastctl has made up. Another report
+ * of the same money then has another key. event: empty if it is not known. */
+static bool is_unnamed(const struct engine *e, struct str id, struct str event)
+{
+    return (str_equal(event, id) || tool_key_matches(id)) &&
+           rule_in_force(e, RULE_UNNAMED_PAYMENT_IS_REVIEWED);
+}
+
+void payment_attach(struct engine *e, uint32_t order, const struct intent *in)
+{
+    struct order_payment *p = order_payment_edit(e, order);
+    p->key = in->key;
+    p->is_unnamed = is_unnamed(e, in->command.key, in->command.payment.event);
+}
+
 /* Whether the order may have this very payment, although no ID shows it. */
-static bool may_have_unknown_payment(const struct engine *e, uint32_t order,
-                                     const struct command *c)
+static bool may_have_unknown_payment(const struct engine *e, uint32_t order)
 {
     const struct order *o = order_at(e, order);
     struct hash128 key = key_of_order(e, order);
     bool has_money =
         o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
-    bool is_unnamed = str_equal(c->payment.event, c->key);
-    if (has_money && is_unnamed && rule_in_force(e, RULE_UNNAMED_PAYMENT_IS_REVIEWED)) {
-        return true;
-    }
     bool lacks_id = has_money && (key.low | key.high) == 0;
     if (order_may_be_outdated(e, order)) {
         return lacks_id || o->status == ORDER_EXPIRED;
@@ -89,7 +100,7 @@ static enum payment_review find_review(const struct engine *e, uint32_t order,
 {
     uint64_t id = c->payment.order;
     if (order != 0) {
-        bool unknown = may_have_unknown_payment(e, order, c) && payment_fits(e, order, c);
+        bool unknown = may_have_unknown_payment(e, order) && payment_fits(e, order, c);
         return unknown ? REVIEW_PAYMENT_UNKNOWN : REVIEW_NONE;
     }
     if (engine_may_have_lost(e, id)) {
@@ -106,7 +117,22 @@ uint8_t returnable_why(const struct engine *e, uint32_t order, const struct comm
     enum payment_review review = can_doubt && rule_in_force(e, RULE_PAYMENTS_GET_REVIEWS)
                                      ? find_review(e, order, c)
                                      : REVIEW_NONE;
-    return review != REVIEW_NONE ? (uint8_t)(RETURNABLE_REVIEW + review) : (uint8_t)result;
+    if (review != REVIEW_NONE) {
+        return (uint8_t)(RETURNABLE_REVIEW + review);
+    }
+    if (!is_unnamed(e, c->key, c->payment.event) && order_payment_at(e, order)->is_unnamed == 0) {
+        return (uint8_t)result;
+    }
+    switch ((int)result) {
+    case RESULT_NOT_FOUND:
+        return RETURNABLE_UNNAMED_NOT_FOUND;
+    case RESULT_AMOUNT_MISMATCH:
+        return RETURNABLE_UNNAMED_MISMATCH;
+    case RESULT_ORDER_NOT_PAYABLE:
+        return RETURNABLE_REVIEW + REVIEW_PAYMENT_UNKNOWN;
+    default:
+        return (uint8_t)result; /* a late payment is the first that its order gets */
+    }
 }
 
 void returnable_add(struct engine *e, const struct intent *in, uint8_t why, int64_t refunded)
@@ -195,7 +221,9 @@ void payment_recalled(struct engine *e, uint32_t order, struct str id)
         }
         returnable_correct(e, listed, o->id);
     }
-    order_payment_edit(e, order)->key = payment_key(e, id);
+    struct order_payment *p = order_payment_edit(e, order);
+    p->key = payment_key(e, id);
+    p->is_unnamed = id.len > 0 && is_unnamed(e, id, STR_LITERAL(""));
 }
 
 uint32_t payment_to_return(const struct engine *e, uint32_t order)
@@ -258,10 +286,10 @@ bool payment_fits(const struct engine *e, uint32_t order, const struct command *
 /* Its amount was wrong, and is right with the extras that the order or the report has now. */
 static bool fits_now(const struct engine *e, const struct returnable *p, const struct command *c)
 {
-    uint32_t slot =
-        p->result == RESULT_AMOUNT_MISMATCH && rule_in_force(e, RULE_EXTRAS_COUNT_IN_PAYMENTS)
-            ? order_find(e, c->payment.order)
-            : 0;
+    uint32_t slot = returnable_result(p->result) == RESULT_AMOUNT_MISMATCH &&
+                            rule_in_force(e, RULE_EXTRAS_COUNT_IN_PAYMENTS)
+                        ? order_find(e, c->payment.order)
+                        : 0;
     uint8_t status = order_at(e, slot)->status;
     return (status == ORDER_PENDING_PAYMENT || status == ORDER_EXPIRED) && payment_fits(e, slot, c);
 }

@@ -15,9 +15,16 @@ _Static_assert(RESULT_MAX < RETURNABLE_REFUND_FAILED &&
                    RETURNABLE_REFUND_FAILED < RETURNABLE_REVIEW,
                "one byte holds any of them");
 
+/* REVIEW_PAYMENT_UNKNOWN with another refusal than the one that it implies. Storage values; since format 10. */
+constexpr uint8_t RETURNABLE_UNNAMED_NOT_FOUND = 250;
+constexpr uint8_t RETURNABLE_UNNAMED_MISMATCH = 251;
+
 /* The next three functions read returnable.result, and event.result of an event about such a payment. */
 static inline enum payment_review returnable_review(uint8_t why)
 {
+    if (why == RETURNABLE_UNNAMED_NOT_FOUND || why == RETURNABLE_UNNAMED_MISMATCH) {
+        return REVIEW_PAYMENT_UNKNOWN;
+    }
     bool has_review = why > RETURNABLE_REVIEW && why != RETURNABLE_SPENT;
     return has_review ? (enum payment_review)(why - RETURNABLE_REVIEW) : REVIEW_NONE;
 }
@@ -26,6 +33,12 @@ static inline enum result returnable_result(uint8_t why)
 {
     if (why == RETURNABLE_REFUND_FAILED) {
         return RESULT_ORDER_NOT_PAYABLE;
+    }
+    if (why == RETURNABLE_UNNAMED_NOT_FOUND) {
+        return RESULT_NOT_FOUND;
+    }
+    if (why == RETURNABLE_UNNAMED_MISMATCH) {
+        return RESULT_AMOUNT_MISMATCH;
     }
     enum payment_review review = returnable_review(why);
     if (review == REVIEW_NONE) {
@@ -95,6 +108,8 @@ void payment_forget(struct engine *e, uint32_t slot);
 /* Whether an order can come back with the payment that its row names: RESULT_OK, RESULT_BACKLOG_FULL, or RESULT_INVALID if
  * the list contradicts the row. */
 enum result payment_check_recall(const struct engine *e, const struct order_view *row);
+/* Records that the order has the payment of this command. */
+void payment_attach(struct engine *e, uint32_t order, const struct intent *in);
 /* An order that came back had this payment. */
 void payment_recalled(struct engine *e, uint32_t order, struct str id);
 /* What to store as the reason of a payment that gets this result: the result, or a reason for review in its place. order: 0 if

@@ -54,6 +54,7 @@ void entry_end(struct engine *e, uint32_t member, enum entry_state state)
     } else {
         waiting_remove_unranked(e, member);
     }
+    turns_note_end(e, member);
     if ((trees & ENTRY_IN_DRAW) != 0 && !draw_is_closed(e, sale)) { /* else it is in the list */
         draw_remove(e, member);
     }

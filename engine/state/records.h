@@ -575,7 +575,9 @@ struct order_payment {
     struct hash128 key; /* as idempotency.c hashes it; 0: none */
     uint32_t strike;    /* that its expiry gave the user, by number; 0: none */
     /* 1: a payment was rejected for its amount, so its expiry is no strike; since format 5 */
-    uint16_t spared;
+    uint8_t spared;
+    /* 1: its payment came without a payment ID, so `key` is that of a substitute; since format 10 */
+    uint8_t is_unnamed;
     /* 1: it is from the waiting line, but its entry did not wait; since format 7 */
     uint16_t instant_turn;
 };

@@ -15,7 +15,10 @@
  * plentiful part cannot shorten that on a scarce one.
  *
  * Since format 7 a paused sale goes on keeping units, and their time stands still. An entry that exceeds limits which
- * were lowered later has no claim on any unit, and its turn only ends it. */
+ * were lowered later has no claim on any unit, and its turn only ends it.
+ *
+ * Since format 10 the entries of an older sale are earlier even while that sale is idle: scheduled, paused or not drawn yet. Only
+ * idle sales hold others back in this way, and they give no turns, so no two entries can wait for each other. */
 #include "engine/turns/turn.h"
 
 #include "engine/sales/parts.h"
@@ -71,6 +74,80 @@ static int64_t largest_fillable(const struct engine *e, uint32_t sku, uint32_t s
 static uint32_t first_fillable(const struct engine *e, uint32_t sku, uint32_t sale)
 {
     return waiting_first(e, waiting_queue(sku, sale), largest_fillable(e, sku, sale));
+}
+
+/* The units of a part that the entries for a SKU in a sale want, if each wants at most units_max of the SKU. */
+static int64_t units_wanted(const struct engine *e, uint32_t part, uint32_t sku, uint32_t sale,
+                            int64_t units_max)
+{
+    int64_t available = sku_at(e, part)->available;
+    uint64_t enough = available > 0 ? (uint64_t)available : 1;
+    return (int64_t)waiting_units(e, sku, sale, units_max, enough) *
+           sku_part_quantity(e, sku, part);
+}
+
+/* ---- the entries of idle sales ---- */
+
+static bool has_ended(const struct engine *e, uint32_t sale)
+{
+    return sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED;
+}
+
+bool turn_sale_is_idle(const struct engine *e, uint32_t sale)
+{
+    return rule_in_force(e, RULE_SALES_LEAVE_DRAWN_UNITS) && !has_ended(e, sale) &&
+           !sale_gives_turns(e, sale);
+}
+
+/* An entry counts if this part suffices for it. A kit's other parts may still arrive, and their stock wakes nobody before a draw. */
+static int64_t units_in_idle_sale(const struct engine *e, uint32_t part, uint32_t sale)
+{
+    const struct sale *s = sale_at(e, sale);
+    int64_t units = 0;
+    for (const uint32_t *sku = s->offer_skus; sku < s->offer_skus + s->offers_count; sku++) {
+        const struct stock_part p = {part, sku_part_quantity(e, *sku, part)};
+        if (p.quantity == 0) {
+            continue;
+        }
+        int64_t stock = units_of_part(e, p, sale_offer(e, sale, *sku), STOCK_FREE_OR_UNPAID);
+        int64_t units_max = smaller(part_makes(p, stock), largest_claim(e, *sku, sale));
+        units += units_wanted(e, part, *sku, sale, units_max);
+    }
+    return units;
+}
+
+/* Only the sales in slots below `before` count. A sale that opens when this one has closed is meant to get what this one leaves. */
+static int64_t units_in_idle_sales(const struct engine *e, uint32_t part, uint32_t sale,
+                                   uint32_t before)
+{
+    int64_t units = 0;
+    struct offers_walk walk = {.part = part};
+    for (uint32_t other; (other = offers_next_sale(e, &walk)) != 0;) {
+        if (other != sale && other < before && turn_sale_is_idle(e, other) &&
+            sale_at(e, other)->opens_ms < sale_at(e, sale)->closes_ms) {
+            units += units_in_idle_sale(e, part, other);
+        }
+    }
+    return units;
+}
+
+int64_t turn_units_awaited_elsewhere(const struct engine *e, uint32_t part, uint32_t sale)
+{
+    return units_in_idle_sales(e, part, sale, UINT32_MAX);
+}
+
+/* How many units of a SKU the entries of older idle sales leave to an entry of this sale. */
+static int64_t units_left_by_older(const struct engine *e, uint32_t sku, uint32_t sale)
+{
+    int64_t units = INT64_MAX;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        struct stock_part p = sku_part(e, sku, i);
+        int64_t awaited = units_in_idle_sales(e, p.sku, sale, sale);
+        if (awaited > 0) {
+            units = smaller(units, part_makes(p, sku_at(e, p.sku)->available - awaited));
+        }
+    }
+    return units;
 }
 
 /* ---- keeping units ---- */
@@ -203,6 +280,9 @@ static uint32_t first_of_queue(struct search *s, uint32_t sku, uint32_t sale)
     const struct engine *e = s->engine;
     const struct rank_key queue = waiting_queue(sku, sale);
     int64_t units_max = units_on_offer(e, sku, sale, STOCK_FREE);
+    if (units_max > 0 && rule_in_force(e, RULE_SALES_LEAVE_DRAWN_UNITS)) {
+        units_max = smaller(units_max, units_left_by_older(e, sku, sale));
+    }
     if (s->only_claims) {
         units_max = smaller(units_max, largest_claim(e, sku, sale));
     }
@@ -282,11 +362,6 @@ bool turn_is_owed(const struct engine *e, uint32_t sale)
 
 /* ---- what entries wait for ---- */
 
-static bool has_ended(const struct engine *e, uint32_t sale)
-{
-    return sale_phase_at(sale_at(e, sale), e->root->time_ms) == SALE_CLOSED;
-}
-
 /* Before format 7, each entry of a draw is assumed to want the most of this part, whatever its SKU. */
 static int64_t units_in_older_draw(const struct engine *e, uint32_t part, uint32_t sale)
 {
@@ -308,10 +383,7 @@ static int64_t units_in_queue(const struct engine *e, uint32_t part, uint32_t sk
     if (!rule_in_force(e, RULE_ONLY_FILLABLE_ENTRIES) && first_fillable(e, sku, sale) != 0) {
         units_max = UINT32_MAX;
     }
-    int64_t available = sku_at(e, part)->available;
-    uint64_t enough = available > 0 ? (uint64_t)available : 1;
-    return (int64_t)waiting_units(e, sku, sale, units_max, enough) *
-           sku_part_quantity(e, sku, part);
+    return units_wanted(e, part, sku, sale, units_max);
 }
 
 static int64_t units_in_draw(const struct engine *e, uint32_t part, uint32_t sale)

@@ -27,6 +27,10 @@ bool turn_is_owed(const struct engine *e, uint32_t sale);
 /* The units of a part that entries wait for in sales that have not ended, including draws that are not drawn yet.
  * If they want more than is available, the result may be any positive number from the available units up. */
 int64_t turn_units_awaited(const struct engine *e, uint32_t part);
+/* Whether the sale has not ended and gives no turns now, so that other sales leave units to its entries; since format 10. */
+bool turn_sale_is_idle(const struct engine *e, uint32_t sale);
+/* As turn_units_awaited, but only for the idle sales to which the direct orders of this drop leave units. */
+int64_t turn_units_awaited_elsewhere(const struct engine *e, uint32_t part, uint32_t sale);
 /* Whether a draw that is neither drawn nor over has an entry for the part, even one that cannot be filled now. */
 bool turn_awaits_draw(const struct engine *e, uint32_t part);
 

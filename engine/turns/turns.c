@@ -14,6 +14,7 @@
 #include "engine/event_queue.h"
 #include "engine/sales/sale.h"
 #include "engine/state/derived.h"
+#include "engine/state/offers.h"
 #include "engine/state/waiting.h"
 #include "engine/turns/turn_older.h"
 
@@ -90,6 +91,17 @@ void turns_note_departure(struct engine *e, uint32_t member)
     }
     if (entry_hold_at(e, member)->state != HOLD_NONE) {
         *entry_hold_edit(e, member) = (struct entry_hold){.state = HOLD_NONE};
+    }
+}
+
+void turns_note_end(struct engine *e, uint32_t member)
+{
+    if (!turn_sale_is_idle(e, member_at(e, member)->sale)) {
+        return;
+    }
+    uint32_t sku = line_entry_at(e, member)->sku;
+    for (uint32_t i = 0; i < sku_parts_count(e, sku); i++) {
+        look(e, sku_part(e, sku, i).sku);
     }
 }
 
@@ -171,7 +183,7 @@ bool turns_are_owed(const struct engine *e, uint32_t sale)
 
 bool turns_are_awaited(const struct engine *e, uint32_t part)
 {
-    if (e->draws.root != 0 && rule_in_force(e, RULE_CARTS_LEAVE_DRAWN_UNITS) &&
+    if (e->draws.root != 0 && rule_in_force(e, RULE_SALES_LEAVE_DRAWN_UNITS) &&
         turn_awaits_draw(e, part)) {
         return true;
     }
@@ -216,6 +228,19 @@ int64_t turns_change_ms(const struct engine *e, uint32_t part, struct turn t)
     return next_change_ms(e, part, t, true);
 }
 
+/* When an idle sale of the part closes next. The entries of a draw are in no queue yet, so next_change_ms does not see it. */
+static int64_t next_idle_closing_ms(const struct engine *e, uint32_t part)
+{
+    int64_t closing_ms = INT64_MAX;
+    struct offers_walk walk = {.part = part};
+    for (uint32_t sale; (sale = offers_next_sale(e, &walk)) != 0;) {
+        if (turn_sale_is_idle(e, sale) && sale_at(e, sale)->closes_ms < closing_ms) {
+            closing_ms = sale_at(e, sale)->closes_ms;
+        }
+    }
+    return closing_ms;
+}
+
 void turns_rest(struct engine *e, uint32_t part, struct turn t)
 {
     int64_t change_ms = next_change_ms(e, part, t, false);
@@ -223,6 +248,8 @@ void turns_rest(struct engine *e, uint32_t part, struct turn t)
         forget(e, part);
         return;
     }
+    int64_t closing_ms = next_idle_closing_ms(e, part);
+    change_ms = closing_ms < change_ms ? closing_ms : change_ms;
     if (rule_in_force(e, RULE_TURNS_BY_PART)) {
         record_kept(e, part, t);
     } else if (rule_in_force(e, RULE_LINE_HOLDS)) {

@@ -10,6 +10,8 @@
 void turns_wake(struct engine *e, uint32_t sku);
 /* A member's entry has left its queue. */
 void turns_note_departure(struct engine *e, uint32_t member);
+/* A member's entry has ended, with or without a rank. Other sales may have left units to it. */
+void turns_note_end(struct engine *e, uint32_t member);
 /* The stock of a part that entries wait for has changed. */
 void turns_note_move(struct engine *e, uint32_t part, bool is_return);
 /* The sale has changed, and may give turns again. */

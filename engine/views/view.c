@@ -55,8 +55,8 @@ static void view_sku(const struct engine *e, uint32_t slot, struct sku_view *out
     }
 }
 
-/* How many of an offer's free units are kept for the first entry of a waiting line. */
-static int64_t units_kept(const struct engine *e, uint32_t sku, int64_t free)
+/* How many of an offer's free units are kept for the first entry of a waiting line, or left to the entries of idle sales. */
+static int64_t units_kept(const struct engine *e, uint32_t sale, uint32_t sku, int64_t free)
 {
     int64_t left = free;
     for (uint32_t i = 0;
@@ -64,6 +64,12 @@ static int64_t units_kept(const struct engine *e, uint32_t sku, int64_t free)
         struct stock_part p = sku_part(e, sku, i);
         if (sku_at(e, p.sku)->waited != 0) {
             left = part_makes(p, turn_spare(turns_find(e, p.sku), left * p.quantity));
+        }
+        int64_t awaited =
+            sale_gives_turns(e, sale) ? turn_units_awaited_elsewhere(e, p.sku, sale) : 0;
+        int64_t spare = part_makes(p, sku_at(e, p.sku)->available - awaited);
+        if (awaited > 0 && spare < left) {
+            left = spare > 0 ? spare : 0;
         }
     }
     return free - left;
@@ -98,7 +104,7 @@ static void view_offers(const struct engine *e, uint32_t slot, struct sale_view 
         struct stock_figures f = stock_figures_of(e, s->offer_skus[i]);
         int64_t free = stock_free(e, s->offer_skus[i]) + o->oversell_allowance;
         /* To buyers they are reserved. */
-        int64_t kept = units_kept(e, s->offer_skus[i], free);
+        int64_t kept = units_kept(e, slot, s->offer_skus[i], free);
         out->offers[i] = (struct offer_view){
             .sku = sku_id(k),
             .title = {k->title, k->title_size},

@@ -26,9 +26,8 @@ static const struct {
     [REVIEW_ORDER_DELETED] = {"ORDER_DELETED", "Orders of that age have been deleted, and this "
                                                "payment may have paid one." CHECK_FIRST},
     [REVIEW_PAYMENT_UNKNOWN] =
-        {"PAYMENT_UNKNOWN",
-         "This may be the payment that the order already has. holdfast lacks the "
-         "payment ID of one of the two, and cannot compare them." CHECK_FIRST},
+        {"PAYMENT_UNKNOWN", "Another report may describe the same money. holdfast lacks the "
+                            "payment ID of one of the two, and cannot compare them." CHECK_FIRST},
 };
 
 const char *payment_review_code(enum payment_review review)

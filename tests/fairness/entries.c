@@ -99,3 +99,28 @@ int64_t entries_limit_cart(const struct fairness *f, struct str pool, int64_t al
     }
     return allowance;
 }
+
+bool entries_hold_back(const struct fairness *f, const struct request *r, bool is_entry,
+                       const struct taken *taken)
+{
+    if (engine_format(f->engine) < 10) {
+        return false;
+    }
+    for (const struct need *n = r->needs; n < r->needs + r->count; n++) {
+        int64_t wanted = 0;
+        for (const struct entry *x = f->entries; x < f->entries + f->entries_count; x++) {
+            const struct request *other = &x->request;
+            if (x->state != ENTRY_WAITING || other->selling || other->too_large ||
+                other->opens_ms >= r->closes_ms ||
+                (is_entry && !leftovers_sale_is_older(f, other->sale, r->sale))) {
+                continue;
+            }
+            const struct need *rival = request_need(other, n->pool);
+            wanted += rival != nullptr && need_is_fillable(rival, taken) ? rival->units : 0;
+        }
+        if (wanted > 0 && n->units + wanted > n->free + taken_from(taken, n->pool)) {
+            return true;
+        }
+    }
+    return false;
+}

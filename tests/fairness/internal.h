@@ -196,6 +196,8 @@ bool requests_compete(const struct request *a, const struct request *b);
 bool request_fits(const struct request *r, const struct taken *taken);
 /* The same for the free and the unpaid units together. */
 bool request_is_fillable(const struct request *r, const struct taken *taken);
+/* The same for one of its pools. */
+bool need_is_fillable(const struct need *n, const struct taken *taken);
 
 /* ---- entries.c ---- */
 
@@ -210,6 +212,10 @@ bool entry_precedes(const struct entry *a, const struct entry *b);
 /* What remains of a cart's allowance: nothing above 0 while an entry waits for the pool. Since format 10, it also leaves what
  * fillable entries want. */
 int64_t entries_limit_cart(const struct fairness *f, struct str pool, int64_t allowance);
+/* Since format 10: whether the entries of sales that give no turns now leave too little for a request of a drop. An entry yields
+ * only to older sales. taken counts as free, and may be NULL. */
+bool entries_hold_back(const struct fairness *f, const struct request *r, bool is_entry,
+                       const struct taken *taken);
 
 /* ---- pools.c ---- */
 
@@ -240,6 +246,8 @@ struct totals ledger_count(const struct fairness *f, const struct holding *like,
 /* ---- leftovers.c ---- */
 
 void leftovers_note_put(struct fairness *f, struct str sale);
+/* Whether sale a was created before sale b. */
+bool leftovers_sale_is_older(const struct fairness *f, struct str a, struct str b);
 /* An observation calls these four in this order, after pools_read. */
 void leftovers_begin(struct fairness *f);
 void leftovers_note_taken(struct fairness *f, struct str sale, const struct taken *taken);

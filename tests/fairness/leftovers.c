@@ -63,6 +63,16 @@ void leftovers_note_put(struct fairness *f, struct str sale)
     }
 }
 
+bool leftovers_sale_is_older(const struct fairness *f, struct str a, struct str b)
+{
+    for (const struct sale_record *s = f->sales; s < f->sales + f->sales_count; s++) {
+        if (str_equal(name_str(&s->id), a) || str_equal(name_str(&s->id), b)) {
+            return !str_equal(name_str(&s->id), b);
+        }
+    }
+    return false;
+}
+
 /* The engine remembers only the last withdrawal of a pool, by whichever sale. */
 static void note_offer(struct fairness *f, struct leftover *l, size_t pool, bool is_offered)
 {

@@ -19,7 +19,8 @@ static bool takes_from(const struct taken *taken, const struct request *r)
 
 static bool was_due(const struct fairness *f, const struct entry *x, const struct taken *taken)
 {
-    return request_fits(&x->request, taken) && !progress_may_delay(f, x, taken);
+    return request_fits(&x->request, taken) && !progress_may_delay(f, x, taken) &&
+           !entries_hold_back(f, &x->request, true, taken);
 }
 
 static void check_direct(struct fairness *f, const struct taken *taken)

@@ -187,7 +187,8 @@ void progress_check_entries(struct fairness *f)
     }
     for (size_t i = 0; i < f->entries_count; i++) {
         const struct entry *x = &f->entries[i];
-        if (entry_is_active(x) && request_fits(&x->request, NULL)) {
+        if (entry_is_active(x) && request_fits(&x->request, NULL) &&
+            !entries_hold_back(f, &x->request, true, nullptr)) {
             check_withheld(f, &x->request, x);
         }
     }
@@ -220,7 +221,8 @@ void progress_check_refusal(struct fairness *f)
     for (struct need *n = r.needs; sale.catalogue && n < r.needs + r.count; n++) {
         n->allowance = entries_limit_cart(f, n->pool, n->allowance);
     }
-    if (request_fits(&r, NULL) && !is_owed_to_entry(f, &r)) {
+    bool is_held_back = !sale.catalogue && entries_hold_back(f, &r, false, nullptr);
+    if (request_fits(&r, NULL) && !is_owed_to_entry(f, &r) && !is_held_back) {
         check_withheld(f, &r, NULL);
     }
 }

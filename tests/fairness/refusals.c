@@ -3,11 +3,16 @@
 
 /* ---- units ---- */
 
-static bool is_awaited(const struct fairness *f, struct str pool)
+/* as_order: since format 10, a drop's order also leaves the pool to a kit of an idle sale whose other parts are short. */
+static bool is_awaited(const struct fairness *f, struct str pool, bool as_order)
 {
+    bool counts_parts = as_order && engine_format(f->engine) >= 10;
     for (const struct entry *x = f->entries; x < f->entries + f->entries_count; x++) {
-        if (x->state == ENTRY_WAITING && request_need(&x->request, pool) != NULL &&
-            request_is_fillable(&x->request, NULL)) {
+        const struct request *r = &x->request;
+        const struct need *n = x->state == ENTRY_WAITING ? request_need(r, pool) : nullptr;
+        if (n != nullptr &&
+            (request_is_fillable(r, nullptr) ||
+             (counts_parts && !r->selling && !r->too_large && need_is_fillable(n, nullptr)))) {
             return true;
         }
     }
@@ -35,7 +40,8 @@ static void check_units(struct fairness *f, const struct holding *before,
             free += entries_limit_cart(f, pool, pool_cart_allowance(f->engine, pool));
         }
         if (units > 0 &&
-            (units > free || is_awaited(f, pool) || !leftovers_promise(f, wanted, pool, units))) {
+            (units > free || is_awaited(f, pool, before == nullptr && !sale.catalogue) ||
+             !leftovers_promise(f, wanted, pool, units))) {
             is_promised = false;
         }
     }

@@ -249,16 +249,26 @@ bool requests_compete(const struct request *a, const struct request *b)
     return false;
 }
 
+static bool is_need_covered(const struct need *n, const struct taken *taken, bool with_unpaid)
+{
+    int64_t units = n->free + n->allowance + taken_from(taken, n->pool);
+    const struct taken_item *item = taken_find(taken, n->pool);
+    int64_t unpaid = n->unpaid - (item != NULL ? item->unpaid : 0);
+    return n->units <= units + (with_unpaid ? unpaid : 0);
+}
+
+bool need_is_fillable(const struct need *n, const struct taken *taken)
+{
+    return is_need_covered(n, taken, true);
+}
+
 static bool is_covered(const struct request *r, const struct taken *taken, bool with_unpaid)
 {
     if (r->too_large) {
         return false;
     }
     for (const struct need *n = r->needs; n < r->needs + r->count; n++) {
-        int64_t units = n->free + n->allowance + taken_from(taken, n->pool);
-        const struct taken_item *item = taken_find(taken, n->pool);
-        int64_t unpaid = n->unpaid - (item != NULL ? item->unpaid : 0);
-        if (n->units > units + (with_unpaid ? unpaid : 0)) {
+        if (!is_need_covered(n, taken, with_unpaid)) {
             return false;
         }
     }

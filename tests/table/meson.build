@@ -9,6 +9,6 @@ foreach name : ['stock', 'sale', 'eligibility', 'invitation', 'order', 'preceden
                 'accept_late', 'retention_closing', 'tighten', 'manual_payments', 'manual_refunds',
                 'extras', 'extras_checkout', 'payment_pending', 'payment_old', 'exchange', 'exchange_recall', 'recall_room', 'dispute', 'parts', 'line_hold',
                 'line_progress', 'line_kits', 'exchange_value', 'refund_amounts', 'restock', 'restock_limit', 'exchange_closed', 'goodwill', 'unassigned_money', 'failed_refund', 'strike_recall',
-                'exchange_money', 'gifts', 'leftover', 'limits_archived', 'line_greed', 'line_pause', 'closed_sales']
+                'exchange_money', 'gifts', 'leftover', 'limits_archived', 'line_greed', 'line_pause', 'shared_sku', 'closed_sales']
   test(name, scenario, args: files('scenarios' / name + '.scenario'), suite: 'table')
 endforeach

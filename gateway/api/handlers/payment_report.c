@@ -41,9 +41,7 @@ static void explain_extras(const struct exchange *x, const struct command *c, co
 static void explain_refusal(const struct exchange *x, const struct command *c,
                             const struct reply *r, char out[static PAYMENT_DETAIL_SIZE])
 {
-    if (reply_review(r) != REVIEW_NONE) {
-        snprintf(out, PAYMENT_DETAIL_SIZE, "%s", payment_review_advice(reply_review(r)));
-    } else if (r->result == RESULT_OK) {
+    if (r->result == RESULT_OK) {
         snprintf(out, PAYMENT_DETAIL_SIZE, "%s Refund the payment%s.", late_refusal_text(r),
                  late_refusal_can_be_overruled(r)
                      ? ", or accept it with `accept_late` in POST /v1/orders/{order}/pay"
@@ -77,6 +75,23 @@ static void explain_refusal(const struct exchange *x, const struct command *c,
         if (strcmp(c->payment.currency, r->currency) == 0) {
             explain_extras(x, c, r, out + strlen(out), PAYMENT_DETAIL_SIZE - strlen(out));
         }
+    }
+}
+
+/* A review replaces the advice to refund, unless the sender needs that text to correct the report. */
+static void explain(const struct exchange *x, const struct command *c, const struct reply *r,
+                    char out[static PAYMENT_DETAIL_SIZE])
+{
+    enum payment_review review = reply_review(r);
+    bool can_be_corrected = r->result != RESULT_ORDER_NOT_PAYABLE || is_replaced(r);
+    out[0] = '\0';
+    if (review == REVIEW_NONE || (review == REVIEW_PAYMENT_UNKNOWN && can_be_corrected)) {
+        explain_refusal(x, c, r, out);
+    }
+    size_t len = strlen(out);
+    if (review != REVIEW_NONE) {
+        snprintf(out + len, PAYMENT_DETAIL_SIZE - len, "%s%s", len > 0 ? " " : "",
+                 payment_review_advice(review));
     }
 }
 
@@ -128,7 +143,7 @@ static void tell(struct exchange *x, const struct command *c, const struct reply
                  enum payment_outcome outcome)
 {
     char detail[PAYMENT_DETAIL_SIZE];
-    explain_refusal(x, c, r, detail);
+    explain(x, c, r, detail);
     struct json_writer w = payment_outcome_begin(
         x, outcome, r->result != RESULT_OK ? result_code((enum result)r->result) : NULL,
         outcome != PAYMENT_PAID ? detail : NULL);

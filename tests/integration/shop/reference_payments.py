@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Events that name a reference, no order or another order stay with the order that their payment paid, after the stored response has expired.
+"""Events stay with the order that their payment paid after the stored response has expired, whatever order they name.
 
 Usage: reference_payments.py BUILD [NAME …]
 """

@@ -152,11 +152,23 @@ def test_second_event_without_payment_id_is_reviewed():
     order = place()
     assert report("first-event", order, None, 2000)["outcome"] == "paid"
     assert report("second-event", order, None, 2000)["review_reason"] == "PAYMENT_UNKNOWN"
+    order = place()
+    assert report("named-event", order, "named", 2000)["outcome"] == "paid"
     assert "review_reason" not in report("same-id", order, "same-id", 2000)
     audit()
     assert rows("""SELECT payment_id, event_id, review_reason FROM holdfast.payments
                     WHERE payment_id IN ('first-event', 'second-event', 'same-id') ORDER BY sequence""") == [
         "first-event||", "second-event||PAYMENT_UNKNOWN", "same-id||"]
+
+
+def test_payment_after_one_without_id_is_reviewed():
+    order = place()
+    ctl("order", "pay", order)
+    assert report(next(NAMES), order, "the-real-one", 2000)["review_reason"] == "PAYMENT_UNKNOWN"
+    unmatched = report("no-order", None, None, 2000)
+    assert (unmatched["outcome"], unmatched["review_reason"]) == ("unmatched", "PAYMENT_UNKNOWN"), unmatched
+    assert "Report the payment again" in unmatched["detail"] and unmatched["detail"].endswith("before you refund it.")
+    audit()
 
 
 if __name__ == "__main__":

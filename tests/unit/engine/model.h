@@ -148,6 +148,7 @@ struct model_order {
     bool rehearsed, from_line, instant, exchanges_closed;
     bool has_turn;                /* while it is being placed: nobody is served before */
     bool yields;                  /* likewise: it leaves what any entry waits for */
+    bool by_staff;                /* likewise: it is a staff member's exchange */
     bool gone, keyless, was_free; /* keyless: it was recalled, or replaced another */
     int64_t evictable_since;      /* 0: it stays for its retention */
     enum order_status status;
@@ -178,10 +179,11 @@ struct model_order {
     uint64_t extras_version;
     uint64_t goodwill_amount, strike_id;
     uint64_t paid_with;
-    bool restorable;    /* its consumed units count as sold again if the money comes back */
-    bool spared;        /* a payment was rejected for its amount */
-    bool held;          /* a payment is under way, or was when the reservation ended */
-    int64_t own_pay_by; /* while it is held: its deadline if the payments fail */
+    bool restorable;         /* its consumed units count as sold again if the money comes back */
+    bool is_payment_unnamed; /* its payment came without a payment ID */
+    bool spared;             /* a payment was rejected for its amount */
+    bool held;               /* a payment is under way, or was when the reservation ended */
+    int64_t own_pay_by;      /* while it is held: its deadline if the payments fail */
     int attempts_count;
     struct {
         struct str payment;
@@ -405,7 +407,7 @@ struct model_shelf {
 struct model_shelf model_shelf(const struct model *m, int sku);
 /* Of an offer: the units that could be ordered, and how many of them are kept for a waiting entry instead. */
 int64_t model_offer_free(const struct model *m, int sku, uint32_t allowance);
-int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance);
+int64_t model_offer_kept(const struct model *m, int sale, int sku, uint32_t allowance);
 uint64_t model_orders_placed(const struct model *m, int sale);
 uint32_t model_member_orders(const struct model *m, int sale, int user);
 uint32_t model_member_units(const struct model *m, int sale, int user);

@@ -10,7 +10,7 @@ bool model_is_catalogue(const struct model *m, int sale)
 bool model_cart_yields(const struct model *m, const struct model_order *o)
 {
     return model_is_catalogue(m, o->sale) &&
-           format_has_rule(m->format, RULE_CARTS_LEAVE_DRAWN_UNITS);
+           format_has_rule(m->format, RULE_SALES_LEAVE_DRAWN_UNITS);
 }
 
 /* ---- requests that do not suit the kind of sale ---- */

@@ -117,6 +117,8 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
 bool model_payment_is_corrected(const struct model *m, const struct command *c);
 /* The report of a charge of which no money was taken, or of a basket that costs nothing. */
 bool model_is_no_money(const struct model *m, const struct command *c);
+/* Whether holdfastctl has made this payment ID up; since format 10. */
+bool model_is_tool_key(const struct model *m, struct str id);
 /* payments/model_returns.c */
 bool model_returns_full(const struct model *m);
 enum result model_payment_returned(struct model *m, const struct command *c, struct reply *r);

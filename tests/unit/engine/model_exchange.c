@@ -129,6 +129,7 @@ static enum result describe_next(struct model *m, struct exchange *x, struct rep
     *o = (struct model_order){
         .sale = old->sale, .user = old->user, .from_line = old->from_line, .pay_by = old->pay_by};
     o->yields = x->by_buyer && m->format >= 6;
+    o->by_staff = !x->by_buyer;
     memcpy(o->currency, old->currency, 4);
     for (uint32_t i = 0; i < count; i++) {
         uint32_t units = model_line_units(c->order_exchange.lines, count, i);

@@ -47,7 +47,7 @@ static bool is_awaited(const struct model *m, int part)
     for (int i = 0; i < m->members_count; i++) {
         const struct model_entry *x = &m->members[i].entry;
         bool counts = x->ranked ? m->skus[part].has_turns
-                                : format_has_rule(m->format, RULE_CARTS_LEAVE_DRAWN_UNITS);
+                                : format_has_rule(m->format, RULE_SALES_LEAVE_DRAWN_UNITS);
         if (!m->members[i].gone && counts && model_entry_state(m, i) == ENTRY_WAITING &&
             m->skus[x->sku].takes[part] > 0) {
             return true;

@@ -152,7 +152,8 @@ static void end_entry(struct model *m, int member, enum entry_state state)
     for (uint32_t i = 0; i < s->parts_count; i++) {
         if (!is_waited_for(m, s->parts[i])) {
             m->skus[s->parts[i]].has_turns = false;
-        } else if (ranked && m->sales[x->sale].now.line_hold_ms != 0) {
+        } else if ((ranked && m->sales[x->sale].now.line_hold_ms != 0) ||
+                   model_is_idle(m, x->sale)) {
             model_look(m, s->parts[i]); /* another entry may be the first now */
         }
     }
@@ -465,6 +466,15 @@ static int64_t next_look(const struct model *m, int part, struct model_turn t)
             next = change;
         }
     }
+    for (int sale = 0; next != INT64_MAX && sale < m->sales_count; sale++) {
+        const struct command_sale *d = &m->sales[sale].now;
+        for (int i = 0; model_is_idle(m, sale) && i < d->offers_count; i++) {
+            if (m->skus[model_find_sku(m, d->offers[i].sku)].takes[part] > 0 &&
+                d->closes_ms < next) {
+                next = d->closes_ms;
+            }
+        }
+    }
     return next;
 }
 
@@ -474,7 +484,7 @@ int64_t model_left_by_entries(const struct model *m, int part, int64_t free)
     return t.member >= 0 ? 0 : t.kept_for >= 0 && t.spare < free ? t.spare : free;
 }
 
-int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance)
+int64_t model_offer_kept(const struct model *m, int sale, int sku, uint32_t allowance)
 {
     int64_t free = model_offer_free(m, sku, allowance), left = free;
     for (uint32_t i = 0; free > 0 && i < m->skus[sku].parts_count; i++) {
@@ -482,6 +492,10 @@ int64_t model_offer_kept(const struct model *m, int sku, uint32_t allowance)
         struct model_turn t = find_turn(m, part);
         bool is_kept = m->skus[part].has_turns && t.kept_for >= 0;
         int64_t made = is_kept ? model_makes(m, sku, part, t.spare) : free;
+        left = made < left ? made : left;
+        int64_t awaited = model_sells(m, sale) ? model_units_awaited_elsewhere(m, part, sale) : 0;
+        int64_t spare = model_available(m, part) - awaited;
+        made = awaited > 0 ? model_makes(m, sku, part, spare > 0 ? spare : 0) : free;
         left = made < left ? made : left;
     }
     return free - left;

@@ -158,6 +158,9 @@ static int64_t free_for(const struct model *m, const struct model_order *o,
     int64_t all = model_available(m, part) + allowance;
     int64_t free = o->has_turn ? all : model_left_by_entries(m, part, all);
     int64_t awaited = o->yields || model_cart_yields(m, o) ? model_units_awaited(m, part) : 0;
+    if (!o->yields && !o->has_turn && !o->by_staff && !model_is_catalogue(m, o->sale)) {
+        awaited = model_units_awaited_elsewhere(m, part, o->sale);
+    }
     if (awaited > 0 && free > model_available(m, part) - awaited) {
         free = model_available(m, part) - awaited;
     }
@@ -214,6 +217,9 @@ enum result model_check_stock(struct model *m, const struct model_order *o,
                 o->yields && wanted.of[part] <= held.of[part] + model_available(m, part) &&
                 wanted.of[part] > held.of[part] + model_left_by_sales(m, o, replaced, part) +
                                       model_allowance(m, o, part);
+            m->reached[PATH_LEFT_TO_IDLE_SALE] +=
+                wanted.of[part] <= model_available(m, part) && !model_is_catalogue(m, o->sale) &&
+                model_units_awaited_elsewhere(m, part, o->sale) > 0;
             m->reached[PATH_PARTS_MISSING] += s->has_parts && m->skus[part].missing > 0;
             m->reached[m->skus[part].floor > 0 ? PATH_CART_LEAVES_FLOOR : PATH_CART_YIELDS] +=
                 model_is_catalogue(m, o->sale) &&

@@ -201,6 +201,10 @@ struct model_turn model_find_turn(const struct model *m, int part);
 struct model_turn model_find_claim(const struct model *m, int part);
 /* What a buyer's own exchange must leave. */
 int64_t model_units_awaited(const struct model *m, int part);
+/* Since format 10: the sale has not ended, and gives no turns now. */
+bool model_is_idle(const struct model *m, int sale);
+/* What the direct orders of this drop must leave to the entries of idle sales. */
+int64_t model_units_awaited_elsewhere(const struct model *m, int part, int sale);
 /* Whether the order is a cart that must leave those units. */
 bool model_cart_yields(const struct model *m, const struct model_order *o);
 /* How long the sale has been paused since its opening. */

@@ -45,6 +45,7 @@
     X(CLAIM_KEPT, "dispute: claim kept")                                                           \
     X(REVIEW_LOST, "review: lost")                                                                 \
     X(REVIEW_DELETED, "review: deleted")                                                           \
+    X(LEFT_TO_IDLE_SALE, "line: left to an idle sale")                                             \
     X(REVIEW_UNNAMED, "review: no payment ID")                                                     \
     X(BUYER_OUTDATES_CHARGES, "buyer would outdate charges")                                       \
     X(PAYMENT_STAYS_KNOWN, "payment ID stays with its order")                                      \

@@ -107,6 +107,45 @@ static bool has_enough(const struct model *m, int member, bool with_unpaid)
     return enough;
 }
 
+bool model_is_idle(const struct model *m, int sale)
+{
+    return m->format >= 10 && model_phase(m, sale) != SALE_CLOSED && !model_sells(m, sale);
+}
+
+/* What the entries of idle sales before this index want of a part, as far as `sale` leaves it to them. */
+static int64_t wanted_by_idle(const struct model *m, int part, int sale, int before)
+{
+    int64_t units = 0;
+    for (int i = 0; i < m->members_count; i++) {
+        int other = m->members[i].sale;
+        int64_t asked = asked_for(m, i, part);
+        if (asked > 0 && other != sale && other < before && model_is_idle(m, other) &&
+            terms_of(m, i)->opens_ms < m->sales[sale].now.closes_ms && has_claim(m, i) &&
+            asked <= free_for(m, i, part) + model_reserved(m, part)) {
+            units += asked;
+        }
+    }
+    return units;
+}
+
+int64_t model_units_awaited_elsewhere(const struct model *m, int part, int sale)
+{
+    return wanted_by_idle(m, part, sale, m->sales_count);
+}
+
+/* Whether the free units suffice for an entry after those of older idle sales. */
+static bool has_enough_now(const struct model *m, int member)
+{
+    int sale = m->members[member].sale;
+    bool enough = has_enough(m, member, false);
+    for (int part = 0; enough && part < m->skus_count; part++) {
+        int64_t asked = asked_for(m, member, part);
+        int64_t older = asked > 0 ? wanted_by_idle(m, part, sale, sale) : 0;
+        enough = older == 0 || asked + older <= model_available(m, part);
+    }
+    return enough;
+}
+
 static struct model_turn keep_in_sale(const struct model *m, int sale, int part)
 {
     const struct model_turn none = {.member = -1, .kept_for = -1};
@@ -151,7 +190,7 @@ static struct model_turn keep(const struct model *m, int part, int last_sale)
 
 static bool fits(const struct model *m, int member)
 {
-    bool enough = is_served(m, member) && has_enough(m, member, false);
+    bool enough = is_served(m, member) && has_enough_now(m, member);
     for (int part = 0; enough && part < m->skus_count; part++) {
         if (wanted(m, member, part) > 0) {
             struct model_turn t = keep(m, part, m->members[member].sale);
@@ -165,10 +204,10 @@ static bool fits(const struct model *m, int member)
 static bool is_dismissed(const struct model *m, int member, int part)
 {
     bool ends = terms_of(m, member)->line_hold_ms != 0 && !has_claim(m, member) &&
-                is_served(m, member) && has_enough(m, member, false);
+                is_served(m, member) && has_enough_now(m, member);
     for (int i = 0; ends && i < m->members_count; i++) {
         ends = !(i != member && wanted(m, i, part) > 0 && share_queue(m, i, member) &&
-                 is_earlier(m, i, member) && has_enough(m, i, false));
+                 is_earlier(m, i, member) && has_enough_now(m, i));
     }
     return ends;
 }

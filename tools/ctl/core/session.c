@@ -18,6 +18,7 @@
 #include "proto/format.h"
 #include "proto/record/new_id.h"
 #include "proto/record/order_id.h"
+#include "proto/record/tool_key.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/host_config.h"
 #include "tools/ctl/core/outcome.h"
@@ -247,12 +248,12 @@ static enum ctl_exit explain_status(Holdfast__Status status, const char **wrong)
 static const char *own_key(struct ctl *ctl)
 {
     if (ctl->key[0] == '\0') {
-        memcpy(ctl->key, "ctl-", 4);
-        ctl_random_letters(ctl->key + 4, 24);
+        memcpy(ctl->key, TOOL_KEY_PREFIX, TOOL_KEY_PREFIX_SIZE);
+        ctl_random_letters(ctl->key + TOOL_KEY_PREFIX_SIZE, TOOL_KEY_LETTERS);
     }
     return ctl->key;
 }
-_Static_assert(CTL_KEY_SIZE > 4 + 24, "prefix, 24 letters and NUL");
+static_assert(CTL_KEY_SIZE > TOOL_KEY_PREFIX_SIZE + TOOL_KEY_LETTERS, "the key and its NUL");
 
 /* key: of a command that may have happened; empty: it can be given again without one. */
 static void say_unknown(struct ctl *ctl, struct str key)

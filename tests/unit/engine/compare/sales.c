@@ -45,13 +45,14 @@ static uint64_t count_successors(const struct model *m, int sale, enum event_kin
 }
 
 /* Units that are kept for a waiting entry are shown as reserved. */
-static void compare_offer(struct run *r, const struct command_offer *d, const struct offer_view *v)
+static void compare_offer(struct run *r, int sale, const struct command_offer *d,
+                          const struct offer_view *v)
 {
     const struct model *m = r->model;
     int sku = model_find_sku(m, d->sku);
     const struct sku_view *f = &r->books.skus[sku]; /* as compare_sku has found it */
     int64_t free = model_offer_free(m, sku, d->oversell_allowance);
-    int64_t kept = model_offer_kept(m, sku, d->oversell_allowance);
+    int64_t kept = model_offer_kept(m, sale, sku, d->oversell_allowance);
     EXPECT(r, str_equal(v->sku, d->sku) && v->has_parts == m->skus[sku].has_parts, "offer");
     EXPECT(r, v->available == f->available - kept && v->reserved == f->reserved + kept, "offer");
     EXPECT(r, v->sold == f->sold && v->missing == f->missing, "offer");
@@ -96,7 +97,7 @@ void compare_sale(struct run *r, int i)
     EXPECT(r, v.eligibilities_granted == model_granted(m, i), "sale");
     compare_draw(r, i, &v);
     for (uint32_t k = 0; k < v.offers_count; k++) {
-        compare_offer(r, &d->offers[k], &v.offers[k]);
+        compare_offer(r, i, &d->offers[k], &v.offers[k]);
     }
     uint64_t exchanges = model_events_of(m, i, EVENT_ORDER_EXCHANGE_PLACED);
     EXPECT(r, v.orders_placed == model_events_of(m, i, EVENT_ORDER_PLACED) + exchanges, "sale");

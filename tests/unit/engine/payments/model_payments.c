@@ -92,7 +92,9 @@ static bool passes_nobody(struct model *m, const struct model_order *o)
             m->reached[PATH_LEFTOVER_EXCEEDED] += wanted.of[part] <= free;
             return false;
         }
-        int64_t awaited = sells && !model_cart_yields(m, o) ? 0 : model_units_awaited(m, part);
+        int64_t awaited = sells && !model_cart_yields(m, o)
+                              ? model_units_awaited_elsewhere(m, part, o->sale)
+                              : model_units_awaited(m, part);
         if (awaited > 0 && wanted.of[part] + awaited > model_available(m, part)) {
             return false;
         }
@@ -120,6 +122,25 @@ static enum late_refusal obstacle_for_shop(struct model *m, const struct model_o
     return LATE_NEXT_SALE;
 }
 
+bool model_is_tool_key(const struct model *m, struct str id)
+{
+    return m->format >= 10 && id.len == 28 && memcmp(id.ptr, "ctl-", 4) == 0;
+}
+
+static bool is_unnamed(const struct model *m, const struct command *c)
+{
+    return model_is_tool_key(m, c->key) || (m->format >= 10 && c->kind == COMMAND_PAYMENT_REPORT &&
+                                            str_equal(c->payment.event, c->key));
+}
+
+/* The review of a refused payment that has no other reason for one. order: -1 if there is none. */
+static enum payment_review review_unnamed(struct model *m, int order, const struct command *c)
+{
+    bool is_doubtful = is_unnamed(m, c) || (order >= 0 && m->orders[order].is_payment_unnamed);
+    m->reached[PATH_REVIEW_UNNAMED] += is_doubtful;
+    return is_doubtful ? REVIEW_PAYMENT_UNKNOWN : REVIEW_NONE;
+}
+
 static void list_unmatched(struct model *m, const struct command *c, int64_t refunded)
 {
     struct model_event *v = model_add_event(m, EVENT_PAYMENT_UNMATCHED, -1, -1);
@@ -127,6 +148,9 @@ static void list_unmatched(struct model *m, const struct command *c, int64_t ref
     model_describe_payment(v, c, "NOT_FOUND");
     v->payment_order = c->payment.order;
     v->review = model_review_of_unknown(m, c->payment.order);
+    if (v->review == REVIEW_NONE) {
+        v->review = review_unnamed(m, -1, c);
+    }
     model_return_add(m, c, RESULT_NOT_FOUND, refunded);
 }
 
@@ -176,15 +200,10 @@ static void take_extras(struct model *m, struct model_order *o, const struct com
 }
 
 /* It got its money under format 1. */
-static bool lacks_payment_id(struct model *m, const struct model_order *o, const struct command *c)
+static bool lacks_payment_id(const struct model *m, const struct model_order *o)
 {
     bool has_money =
         o->status == ORDER_PAID || o->status == ORDER_REFUND_DUE || o->status == ORDER_REFUNDED;
-    if (m->format >= 10 && has_money && c->kind == COMMAND_PAYMENT_REPORT &&
-        str_equal(c->payment.event, c->key)) {
-        m->reached[PATH_REVIEW_UNNAMED]++;
-        return true;
-    }
     if (model_row_is_suspect(m, o)) {
         return o->status == ORDER_EXPIRED || (has_money && o->payment.ptr == NULL);
     }
@@ -336,6 +355,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     }
     if (gift && refusal == RESULT_OK) { /* it was told of when it was placed */
         o->payment = c->key;
+        o->is_payment_unnamed = is_unnamed(m, c);
         if (refunded > 0) {
             CHECK(model_refund_paid(m, order, refunded, r) == RESULT_OK);
         }
@@ -350,6 +370,7 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
         model_set_status(m, order, accepted ? ORDER_PAID : ORDER_REFUND_DUE);
         o->payment = m->format >= 2 ? c->key : o->payment;
         o->row_payment = c->key;
+        o->is_payment_unnamed = is_unnamed(m, c);
     }
     if (updates) {
         o->strike_id = 0;
@@ -361,9 +382,11 @@ static enum result pay(struct model *m, const struct command *c, struct reply *r
     struct model_event *v = model_add_order_event(m, kind, order);
     model_describe_payment(v, c, refusal != RESULT_OK ? result_code(refusal) : "");
     if (m->format >= 6 && refusal == RESULT_ORDER_NOT_PAYABLE && matches &&
-        lacks_payment_id(m, o, c)) {
+        lacks_payment_id(m, o)) {
         m->reached[PATH_REVIEW_UNKNOWN]++;
         v->review = REVIEW_PAYMENT_UNKNOWN;
+    } else if (refusal != RESULT_OK) {
+        v->review = review_unnamed(m, order, c);
     }
     bool spared = refusal == RESULT_AMOUNT_MISMATCH && m->format >= 5; /* the buyer did pay */
     o->spared = o->spared || spared;
@@ -399,10 +422,12 @@ enum result model_payment_apply(struct model *m, const struct command *c, struct
         enum payment_review review = REVIEW_NONE;
         if (result == RESULT_NOT_FOUND) {
             review = model_review_of_unknown(m, c->payment.order);
-        } else if (result == RESULT_ORDER_NOT_PAYABLE &&
-                   lacks_payment_id(m, &m->orders[order], c) &&
+        } else if (result == RESULT_ORDER_NOT_PAYABLE && lacks_payment_id(m, &m->orders[order]) &&
                    model_payment_fits(m, &m->orders[order], c)) {
             review = REVIEW_PAYMENT_UNKNOWN;
+        }
+        if (review == REVIEW_NONE && result != RESULT_OK) {
+            review = review_unnamed(m, order, c);
         }
         r->flags |= (uint8_t)(review << REPLY_REVIEW_SHIFT);
     }

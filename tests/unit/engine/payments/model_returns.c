@@ -101,12 +101,14 @@ void model_payment_recalled(struct model *m, int order, struct str id)
 {
     struct model_order *o = &m->orders[order];
     o->payment = id.len > 0 ? id : (struct str){NULL, 0};
+    o->is_payment_unnamed = model_is_tool_key(m, id);
     if (!model_is_listed_by_mistake(m, order, id)) {
         return;
     }
     int listed = model_find_return(m, id);
     if (m->returns[listed].refunded > 0) {
         o->payment = (struct str){NULL, 0};
+        o->is_payment_unnamed = false;
     } else {
         model_return_correct(m, listed, o->id);
     }
