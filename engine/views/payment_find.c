@@ -58,7 +58,13 @@ struct payment_orders engine_find_payment_orders(const struct engine *e, struct 
     return found;
 }
 
-bool engine_remembers_payment(const struct engine *e, int64_t paid_ms)
+bool engine_remembers_payment(const struct engine *e, struct str payment, int64_t paid_ms)
 {
-    return paid_ms > e->root->time_ms - (int64_t)e->root->idempotency_retention_ms;
+    if (!engine_initialized(e) ||
+        paid_ms > e->root->time_ms - (int64_t)e->root->idempotency_retention_ms) {
+        return true;
+    }
+    struct hash128 key = payment_key(e, payment);
+    uint64_t order = 0;
+    return idempotency_order(e, key, &order) || record_find(e, key) != 0;
 }

@@ -17,7 +17,7 @@ struct payment_orders {
 
 /* Searches the stored responses, and the events that have outlived theirs in the queue. PostgreSQL has all other payments. */
 struct payment_orders engine_find_payment_orders(const struct engine *e, struct str payment);
-/* Whether the engine still knows the ID of every payment that was made at this time and has been reported. */
-bool engine_remembers_payment(const struct engine *e, int64_t paid_ms);
+/* Whether the engine can judge a report of this payment alone: it knows the ID, or the payment is too young to be forgotten. */
+bool engine_remembers_payment(const struct engine *e, struct str payment, int64_t paid_ms);
 
 #endif

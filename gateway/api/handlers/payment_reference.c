@@ -187,7 +187,7 @@ static void search_by_id(struct exchange *x, const struct command *c, exchange_r
     list.payment = payment;
     list.archive = true;
     if (c->kind == COMMAND_PAYMENT_REPORT && c->payment.order != 0) {
-        list.from_ms = c->payment.paid_ms;
+        list.from_ms = c->payment.paid_ms > 0 ? c->payment.paid_ms : 1;
     }
     if (keep_command(x, c)) {
         upstream_read(x, HOLDFAST__REQUEST__BODY_LIST_ORDERS, &list, UPSTREAM_NEWEST | UPSTREAM_ALL,

@@ -1,7 +1,10 @@
 /* Finds the order to which the events of a payment apply, by the payment's ID alone.
  *
  * Memory is asked first, and PostgreSQL's index of payment IDs only if memory does not settle the question. If PostgreSQL is needed
- * and cannot answer, the request is refused: "no order" would make the caller ignore a chargeback. */
+ * and cannot answer, the request is refused: "no order" would make the caller ignore a chargeback.
+ *
+ * With from_ms, the question comes from a report that has an order: has this ID paid one before? from_ms is then the time of the
+ * payment, or 1 if that is unknown. The answer is 0 whenever the engine can judge the report by itself. */
 #include <stdio.h>
 
 #include "engine/state/status.h"
@@ -24,11 +27,17 @@ static enum order_status find_status(const struct engine *e, const struct archiv
     return ORDER_NONE;
 }
 
-/* Whether the money is still with the order that it paid under its own ID, so that no correction matters. */
+static bool is_for_report(const struct order_read *r)
+{
+    return r->list.filter.from_ms != 0;
+}
+
+/* Whether no correction matters: the money is still with the order that it paid under its own ID, or a report is repeated. */
 static bool has_first_order(const struct order_read *r, const struct archive_answer *rows)
 {
     uint64_t first = r->payment.orders[0];
-    return first != 0 && find_status(r->owner->group->engine, rows, first) != ORDER_REFUNDED;
+    return first != 0 && (is_for_report(r) ||
+                          find_status(r->owner->group->engine, rows, first) != ORDER_REFUNDED);
 }
 
 /* The precedence is that of payment_find_refunded in the engine. */
@@ -106,9 +115,8 @@ void payment_reads_take(struct order_read *r)
 {
     const struct group *g = r->owner->group;
     const struct engine *e = g->engine;
-    int64_t paid_ms = r->list.filter.from_ms;
-    r->list.filter.from_ms = 0; /* it selects no orders */
-    if (paid_ms != 0 && engine_remembers_payment(e, paid_ms)) {
+    if (is_for_report(r) &&
+        engine_remembers_payment(e, str_from(r->list.payment), r->list.filter.from_ms)) {
         respond(r, 0);
         return;
     }
@@ -125,6 +133,9 @@ void payment_reads_take(struct order_read *r)
         respond_from_memory(r, "this node has no postgres-url");
     } else {
         struct archive_list question = order_list_question(&r->list, e);
+        struct order_filter filter = r->list.filter;
+        filter.from_ms = 0; /* it selects no orders */
+        question.filter = &filter;
         question.persisted = engine_events_first(e) - 1; /* memory has covered all later events */
         archive_list_orders(g->archive, &question, payment_rows_cb, r);
     }

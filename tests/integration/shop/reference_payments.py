@@ -14,6 +14,7 @@ from processes import wait
 NAMES = (f"n{number}" for number in itertools.count())
 PAGE = 100  # the orders with a reference that the gateway reads
 PATIENCE_S = 120
+LONG_AGO = "2020-01-01T00:00:00Z"
 
 
 def place(user, reference):
@@ -62,16 +63,16 @@ def check_events(reference, orders):
 
 def check_second_order(payment):
     """The payment has paid the order with the same ID, and the engine has forgotten it."""
-    other, long_ago = place("bob", "second"), "2020-01-01T00:00:00Z"
+    other = place("bob", "second")
     expect("succeeded", payment, "second", "ignored", None)
-    event = report(next(NAMES), other, payment, paid_at=long_ago)
+    event = report(next(NAMES), other, payment, paid_at=LONG_AGO)
     assert (event["outcome"], event["reason"]) == ("ignored", "IDEMPOTENCY_KEY_REUSED"), event
-    body = {"payment_id": payment, "amount": 1000, "currency": "EUR", "paid_at": long_ago}
+    body = {"payment_id": payment, "amount": 1000, "currency": "EUR", "paid_at": LONG_AGO}
     assert http("POST", f"/v1/orders/{other}/pay", body, status=422)["payment_state"] == "not_recorded"
     DEMO.ctl("order", "pay", other, "--idempotency-key", payment, status=REFUSED, says=f"has already paid order {payment}")
     assert http("GET", f"/v1/orders/{other}")["status"] == "pending_payment" and not to_return()
-    assert report(next(NAMES), payment, payment, paid_at=long_ago)["outcome"] == "paid"
-    assert report(next(NAMES), other, next(NAMES), paid_at=long_ago)["outcome"] == "paid"
+    assert report(next(NAMES), payment, payment, paid_at=LONG_AGO)["outcome"] == "paid"
+    assert report(next(NAMES), other, next(NAMES), paid_at=LONG_AGO)["outcome"] == "paid"
 
 
 def test_orders_in_memory():
@@ -113,6 +114,7 @@ def test_archived_orders():
     expect("refunded", wrong, None, "refunded", right)
     expect("refunded", "never'paid", None, "ignored", None)
     assert ctl("payment", "refunded", by_staff, "--total", "1000", "--currency", "EUR")["order_id"] == by_staff
+    assert report(next(NAMES), wrong, wrong, paid_at=LONG_AGO)["outcome"] == "paid"  # a retry, despite the correction
     check_second_order(reused)
     audit()
 

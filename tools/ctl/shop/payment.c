@@ -80,6 +80,7 @@ static Holdfast__List list_of_payment(const char *payment)
 uint64_t payment_look_up_order(struct ctl *ctl, const char *payment)
 {
     Holdfast__List list = list_of_payment(payment);
+    list.from_ms = 1; /* the payment may be of any age */
     Holdfast__Response *response;
     const char *wrong;
     enum ctl_exit rv =

@@ -4,7 +4,7 @@
 
 #include "tools/ctl/core/ctl.h"
 
-/* The order that a payment has paid, also after the retention time. 0: there is none, or the cluster cannot tell now. */
+/* The order that a payment has paid, if the engine has forgotten it. 0: there is none, or the cluster cannot tell now. */
 uint64_t payment_look_up_order(struct ctl *ctl, const char *payment);
 
 #endif
