@@ -43,12 +43,10 @@ int64_t order_lower_price(const struct engine *e, uint32_t slot, const struct or
     return offer != NULL && offer->unit_price < l->unit_price ? offer->unit_price : l->unit_price;
 }
 
-/* Returns what was paid for the units that are gone, if those that remain have this price. It is rounded down once, so it is at
- * least the sum of their refunds, each of which was rounded down. */
-static int64_t paid_for_gone_units(const struct engine *e, struct order_pair pair, int64_t price)
+/* Returns the price of the units that are gone, if those that remain have this price. */
+static int64_t price_of_gone_units(const struct engine *e, struct order_pair pair, int64_t price)
 {
-    int64_t gone = order_goods_amount(e, pair.money) - order_credit_for(e, pair.units, price);
-    return order_paid_for(e, pair.money, MAX(gone, 0));
+    return MAX(order_goods_amount(e, pair.money) - order_credit_for(e, pair.units, price), 0);
 }
 
 /* Returns how much rounding can have held back: a minor unit for each unit's share of a discount, and another for its share of an
@@ -80,7 +78,9 @@ struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
         is_last = is_last && units[i] == left[i].quantity;
     }
     int64_t held = order_money_held(e, pair.money);
-    int64_t gone = paid_for_gone_units(e, pair, price);
+    int64_t gone_price = price_of_gone_units(e, pair, price);
+    /* It is rounded down once, so it is at least the sum of their refunds, each of which was rounded down. */
+    int64_t gone = order_paid_for(e, pair.money, gone_price);
     int64_t balance = order_refunded_without_goodwill(e, pair.money) - gone;
 
     struct unit_worth worth = {.paid = order_pair_paid_for(e, pair, given),
@@ -90,7 +90,9 @@ struct unit_worth unit_worth_of(const struct engine *e, struct order_pair pair,
         bool keeps_fee = -balance > rounding_max(e, pair, lines_units(left, count));
         worth.refund = keeps_fee ? MIN(order_at(e, pair.money)->amount - gone, held) : held;
     }
-    worth.credit = MAX(worth.paid - worth.unassigned, 0);
+    /* The tax on returned units has never paid for those that remain. */
+    int64_t deduction = MAX(balance - order_charges_for(e, pair.money, gone_price), 0);
+    worth.credit = MAX(worth.paid - deduction, 0);
     int64_t spare = held - order_pair_paid_for(e, pair, price - given);
     worth.spendable = MIN(worth.credit, MAX(spare, 0));
     return worth;

@@ -232,28 +232,34 @@ int64_t model_balance(const struct model *m, const struct model_order *money,
     return (unmarked > 0 ? unmarked : 0) - model_paid_for_gone(m, money, holder);
 }
 
+/* The share of the order's charges that falls on goods of this price. */
+static int64_t charges_for(const struct model_order *o, int64_t price)
+{
+    __extension__ __int128 charges = 0;
+    for (uint32_t i = 0; i < o->extras.count; i++) {
+        charges += o->extras.items[i].amount > 0 ? o->extras.items[i].amount : 0;
+    }
+    return (int64_t)(price < model_goods(o) ? charges * price / model_goods(o) : charges);
+}
+
 int64_t model_worth(const struct model *m, const struct model_order *money,
                     const struct model_order *holder, const struct model_order *given,
                     bool in_exchange)
 {
     int64_t paid = model_paid_for(money, model_credit_for(holder, price_of(m, given, false)));
+    int64_t held = model_credit_for(holder, price_of(m, holder, false));
     if (format_has_rule(m->format, RULE_LOOSE_REFUNDS_NEED_AMOUNT)) {
-        int64_t unassigned = in_exchange ? model_balance(m, money, holder) : 0;
+        int64_t gone = held < model_goods(money) ? model_goods(money) - held : 0;
+        int64_t unassigned =
+            in_exchange ? model_balance(m, money, holder) - charges_for(money, gone) : 0;
         return unassigned <= 0 ? paid : unassigned < paid ? paid - unassigned : 0;
     }
     int64_t least = model_paid_for(money, model_credit_for(holder, lower_sum(m, given)));
     int64_t staying = model_credit_for(holder, lower_sum(m, holder) - lower_sum(m, given));
-    int64_t held = model_credit_for(holder, price_of(m, holder, false));
-    __extension__ __int128 charges = 0;
-    for (uint32_t i = 0; in_exchange && i < money->extras.count; i++) {
-        charges += money->extras.items[i].amount > 0 ? money->extras.items[i].amount : 0;
-    }
-    if (held < model_goods(money)) {
-        charges = charges * held / model_goods(money);
-    }
+    int64_t charges = in_exchange ? charges_for(money, held) : 0;
     int64_t unmarked = money->refunded - (int64_t)money->goodwill_amount;
-    int64_t rest = money->amount - (unmarked > 0 ? unmarked : 0) - model_paid_for(money, staying) -
-                   (int64_t)charges;
+    int64_t rest =
+        money->amount - (unmarked > 0 ? unmarked : 0) - model_paid_for(money, staying) - charges;
     if (m->format < 7 || rest > paid) {
         return paid;
     }
