@@ -138,8 +138,8 @@ REQUEST = (
                    Says("Only API keys and staff can place or change the orders of a catalogue sale."),
                    "r->detail == FORBIDDEN_CHARGES":
                    Says("The shop has calculated charges, such as delivery or tax, for the price of this order's goods.",
-                        "Choose goods with the same price, cancel the whole order and order again, or ask the shop to "
-                        "change it.")},
+                        "Choose goods with the same price, or ask the shop to change the order. If you cancel it, its "
+                        "units can go to other buyers.")},
             cause="The caller's role does not permit this request, or the order or eligibility belongs to another user. If "
                   "`field` is present, the role cannot set that field. A user also cannot change the price of an order that "
                   "[has charges](../guides/totals.md#when-the-goods-change).",
@@ -541,8 +541,16 @@ STATE = (
                          "write them off. If the buyer keeps them, send `goodwill: true`.",
                          "replace --amount with --restock to put all units on sale again, or with --no-restock to write them "
                          "off; if the buyer keeps them, add --goodwill"),
-                "r->detail != AMBIGUOUS_AMOUNT && r->moved_units > 0":
-                    Says("The request gives back both shipped and unshipped units.",
+                "r->detail == AMBIGUOUS_RETURN && r->moved_units > 0":
+                    Says("The exchange gives back both shipped and unshipped units.",
+                         "Send `restock: true` if all of them are in your warehouse and can be sold, or `restock: false` to "
+                         "write all of them off. To treat them differently, exchange in two steps, each with `shipped`, and "
+                         "list in `lines` also the units that the buyer keeps.",
+                         "add --restock if all of them are in your warehouse and can be sold, or --no-restock to write all of "
+                         "them off; or exchange in two steps, with --shipped and --unshipped, and name with --line also the "
+                         "units that the buyer keeps"),
+                "r->detail == AMBIGUOUS_UNSHIPPED && r->moved_units > 0":
+                    Says("The refund gives back both shipped and unshipped units.",
                          "Send `restock: true` if all of them are in your warehouse and can be sold, or `restock: false` to "
                          "write all of them off. To treat them differently, send one request for each kind, with `lines` and "
                          "`shipped`.",
@@ -676,7 +684,7 @@ STATE = (
                   "`difference` includes what [refunds and discounts](payment-rules.md#exchanges-after-a-refund) leave "
                   "unpaid. Nothing was changed.",
             solution="The shop can repeat the exchange with a new key, and with `waive_difference` if the units cost more. A "
-                     "user can [replace an unpaid order](routes.md#replace-an-unpaid-order) instead."),
+                     "user can [replace an unpaid order](routes.md#replace-an-unpaid-order) instead, unless it has charges."),
     Problem("INVALID_PARTS", 422, "The SKU cannot have these parts",
             Says("The parts of a SKU are fixed when it is created. Create another SKU.", ctl="holdfastctl sku get SKU"),
             fields=(Field("part", "integer", "r->line", "r->line != 0", "the position of the part at fault, counted from 1"),),
