@@ -113,7 +113,7 @@ static void judge_programs(struct judgement *j, const struct cluster_view *v)
     for (size_t i = 0; i < v->count; i++) {
         const Holdfast__NodeStatusResult *s = v->members[i].status;
         if (s != nullptr && s->refused_program[0] != '\0') {
-            add(j, "%s is from release 0.6.0 or earlier, and is refused: upgrade it",
+            add(j, "%s is too old for this cluster, and is refused: upgrade it",
                 s->refused_program);
             return;
         }

@@ -52,7 +52,7 @@ static void answer_status(struct session *s, const Holdfast__Request *request, s
         reports_receive(n->reports, s, request->node_status, arena);
         status_fill(n, &node, arena);
         /* An outdated gateway then fails its readiness check, so load balancers stop using it. */
-        node.ready = node.ready && !s->is_outdated;
+        node.ready = node.ready && !session_is_outdated(s);
         if (request->node_status->with_config && reports_are_visible(s)) {
             node.config = make_config(s, request->node_status, arena);
         }

@@ -298,25 +298,34 @@ static void refuse_outdated(struct session *s, uint64_t id)
 {
     static struct log_repeat repeat;
     log_repeated(&repeat, LOG_LEVEL_ERROR,
-                 "the program at %s is from release 0.6.0 or earlier, and is refused: upgrade it "
+                 "the program at %s is too old for this cluster, and is refused: upgrade it "
                  "(docs/operations/upgrade.md)",
                  link_remote(s->link));
     Holdfast__Response response = HOLDFAST__RESPONSE__INIT;
     response.status = HOLDFAST__STATUS__STATUS_FORBIDDEN;
     response.forbidden = HOLDFAST__FORBIDDEN__FORBIDDEN_NOT_PERMITTED;
-    response.message = "this program is from release 0.6.0 or earlier, which the nodes do not "
-                       "serve: upgrade it (docs/operations/upgrade.md)";
+    response.message = "this program is too old for the cluster's data format: upgrade it "
+                       "(docs/operations/upgrade.md)";
     group_respond(s->node->group, &s->requester, id, &response);
+}
+
+uint32_t session_format_required(const struct node *node)
+{
+    return format_max(engine_format(node->group->engine), FORMAT_SERVED);
+}
+
+bool session_is_outdated(const struct session *s)
+{
+    return s->format_newest != 0 && s->format_newest < session_format_required(s->node);
 }
 
 /* A client begins each link with a status request, which shows its release. A node without data asks in the same way as an
  * outdated program (founding_peers.c), so the status itself is never refused, and nodes are not reported here. */
 static void identify_program(struct session *s, const Holdfast__NodeStatus *request)
 {
-    s->is_outdated = !request->knows_reports;
-    s->format_newest =
-        s->is_outdated ? FORMAT_SERVED - 1 : format_max(request->format_newest, FORMAT_SERVED);
-    if (s->is_outdated && link_peer_id(s->link) == 0) {
+    s->format_newest = request->knows_reports ? format_max(request->format_newest, FORMAT_SERVED)
+                                              : FORMAT_SERVED - 1;
+    if (session_is_outdated(s) && link_peer_id(s->link) == 0) {
         session_note_service(s, "program");
     }
 }
@@ -368,7 +377,7 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
         link_close(l);
         return;
     }
-    if (r.is_submit && s->rights != 0 && !s->is_outdated) {
+    if (r.is_submit && s->rights != 0 && !session_is_outdated(s)) {
         session_submit(s, &r);
         return;
     }
@@ -382,7 +391,7 @@ static void frame_cb(struct link *l, void *ctx, const void *data, size_t size)
     }
     if (request == NULL) {
         link_close(l);
-    } else if (s->is_outdated && !asks_status) {
+    } else if (session_is_outdated(s) && !asks_status) {
         refuse_outdated(s, request->id);
     } else if (request->body_case == HOLDFAST__REQUEST__BODY__NOT_SET && s->rights != 0 &&
                s->rights != RIGHTS_ALL) {

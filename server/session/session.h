@@ -23,7 +23,6 @@ struct session {
     uint64_t revocations;       /* that were looked at */
     struct report *report;      /* reports.h; NULL: it is no gateway's */
     uint32_t format_newest;     /* that its program reads; 0: it has not asked for the status yet */
-    bool is_outdated;           /* its program is from release 0.6.0 or earlier */
     const char *service;        /* see session_note_service; NULL: it is a node or a current tool */
     LIST_ENTRY(session) beside; /* among the services */
 };
@@ -43,6 +42,10 @@ uint32_t sessions_shared_key(const struct sessions *all, const char **from);
 /* Answers with a status alone: group_respond_status. */
 void session_respond_status(struct session *s, uint64_t id, Holdfast__Status status,
                             const char *message);
+/* The data format that a program must know. An older one would misread replies, and would not say which fields a request omits. */
+uint32_t session_format_required(const struct node *node);
+/* Whether the session's program does not know that format. It gets only the node's status. */
+bool session_is_outdated(const struct session *s);
 /* Marks the session as that of a service or of an outdated program, whose release delays the raise of the data format.
  * kind is a literal such as "gateway". */
 void session_note_service(struct session *s, const char *kind);

@@ -53,8 +53,8 @@ def test_old_tool():
     with Cluster(BUILD, nodes=1, gateway=False) as c:
         c.holdfastctl = programs.path(OLD, "holdfastctl")
         for command in ("sku", "put", "A"), ("sku", "list"):
-            c.ctl(*command, status=REFUSED, says="is from release 0.6.0 or earlier")
-        c.node(1).process.wait_for("is from release 0.6.0 or earlier, and is refused: upgrade it")
+            c.ctl(*command, status=REFUSED, says="too old for the cluster's data format")
+        c.node(1).process.wait_for("is too old for this cluster, and is refused: upgrade it")
         c.holdfastctl = programs.path(BUILD, "holdfastctl")
         assert c.ctl_json("sku", "list") == []
 
@@ -63,7 +63,7 @@ def test_old_gateway():
     """It can serve nothing, so neither its readiness check nor the cluster's status may pass."""
     with Cluster(BUILD, nodes=1) as c:
         replace_gateway(c, OLD)
-        step = "the program at 127.0.0.1 is from release 0.6.0 or earlier, and is refused: upgrade it"
+        step = "the program at 127.0.0.1 is too old for this cluster, and is refused: upgrade it"
         c.wait("the status names the gateway", lambda: step in c.ctl("status", status=None).stderr)
         c.ctl("status", status=FAILURE)
         assert c.stage.call("GET", "/readyz").status == 503

@@ -119,6 +119,12 @@ def test_seven_days(stack):
     c.wait("the raise", lambda: week.format()["format"] == 10)
     assert seconds(week.format()["raised_at"]) >= due
     c.wait("the lease is released", lambda: not week.leases())
+
+    # An older program cannot say which fields a request omits, so the cluster would have to guess.
+    c.holdfastctl = programs.path(old, "holdfastctl")
+    c.ctl("sku", "put", "late", status=REFUSED, says="too old for the cluster's data format")
+    c.holdfastctl = programs.path(BUILD, "holdfastctl")
+    c.ctl("sku", "get", "late", status=REFUSED, says="NOT_FOUND")
     assert c.ctl_json("status")["raise_due_at"] is None
     c.check_digests()
 
