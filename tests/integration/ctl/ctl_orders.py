@@ -224,6 +224,7 @@ def typed_amounts(s):
                                ("payment refunded ch_gus --total 7 --currency EUR", "7.00 or 0.07")):
         status, said = at_terminal(command)
         assert status == USAGE and f"write {spellings}." in said, (command, said)
+    assert at_terminal(sale + "=146", "sh", "-c", 'exec "$0" "$@" >/dev/null')[0] == USAGE
     assert price() == 14900 and s.json("support", f"order get {order}") == before
     assert at_terminal(sale + "=147", "sh", "-c", '"$0" "$@"; exit $?')[0] == 0 and price() == 147
 

@@ -74,10 +74,11 @@ enum ctl_exit money_convert(struct ctl *ctl, const char *text, const char *curre
 }
 
 /* An interactive shell starts a process group for each command. The commands of a script stay in the script's group, even if the
- * script runs at a terminal. */
+ * script runs at a terminal. Standard output does not matter, because a person may redirect it. */
 static bool was_typed(const struct ctl *ctl)
 {
-    return ctl_can_ask(ctl) && getpgrp() == getpid();
+    return ctl->output.format == OUTPUT_TABLE && tcgetpgrp(STDIN_FILENO) == getpid() &&
+           isatty(STDERR_FILENO);
 }
 
 enum ctl_exit money_check_whole(struct ctl *ctl, int64_t number, const char *currency)
