@@ -52,7 +52,7 @@ async function askForAmount(problem, { left, decimals, sum }) {
         input.setCustomValidity(fault)
     }
     const text = `The buyer paid ${sum(problem.amount)} for these units, and has already got ${sum(problem.unassigned_amount)} back ` +
-        `in refunds that named no units. If that money was for something else, enter the full price. If it was for these ` +
+        `beyond the price of returned units. If that money was for something else, enter the full price. If it was for these ` +
         "units, enter only what is still owed, or 0."
     const answer = await confirm("How much goes back now?", text, "Refund", { label: `Amount (from 0 to ${sum(left)})`, input })
     return answer ? { amount: parseAmount(answer, decimals) } : null
