@@ -91,6 +91,7 @@ export async function startHoldfast(uses: "drops" | "carts", nodeConfig: string[
         nodeConfig,
         gatewayConfig: [`sign-in-url = ${SHOP}/holdfast/sign-in?sale={sale}`, `checkout-url = ${SHOP}/holdfast/checkout?order={token}`],
     })
+    await ctl("cluster", "format", "raise", "--to", "10", "--yes")
     const warehouseKey = (await ctl("key", "add", "vendure-warehouse", "warehouse")).key
     const { key } = await ctl("key", "add", "vendure-shop", "shop")
     process.kill(cluster.pidOf("gateway"), "SIGHUP")
