@@ -246,21 +246,25 @@ static int64_t count_held(const struct warehouse *w, const struct parcels *p)
     return basket_units(held);
 }
 
-/* The shop gives a reason only when it is asked for one. A dispute over just the debt thus looks like a refund that then fails,
- * and an advance looks like the start of the dispute, so that too little stays recorded. */
+/* The shop gives a reason only when it is asked for one. A dispute over just the debt thus looks like a refund that then fails. */
 static void check_debt_after_dispute(struct warehouse *w, struct parcels *p)
 {
     struct money *money = &p->money;
     int64_t listed = shop_read_debt(&w->shop, p->order);
     money->has_failed = money->has_failed || listed > 0;
     int64_t due = money->has_failed ? money->debt : 0;
-    warehouse_require(w, money->had_advance ? listed <= due : listed == due, VIOLATION_DEBT);
+    warehouse_require(w, listed == due, VIOLATION_DEBT);
     money->failed = listed;
 }
 
 enum result returns_dispute(struct warehouse *w, struct parcels *p, bool is_won)
 {
     struct money *money = &p->money;
+    if (!is_won && money->had_advance && money->debt > 0) {
+        /* The advance had no reason, so no total could tell it from the start of this dispute: see "When the refunded amount is
+         * wrong after a dispute" in docs/reference/payment-rules.md. */
+        return RESULT_OK;
+    }
     if (!is_won) {
         money->is_disputed = true;
         money->disputed_units = count_held(w, p);
