@@ -25,6 +25,9 @@ static inline enum payment_review returnable_review(uint8_t why)
     if (why == RETURNABLE_UNNAMED_NOT_FOUND || why == RETURNABLE_UNNAMED_MISMATCH) {
         return REVIEW_PAYMENT_UNKNOWN;
     }
+    if (why == RETURNABLE_REFUND_FAILED) {
+        return REVIEW_REFUND_FAILED;
+    }
     bool has_review = why > RETURNABLE_REVIEW && why != RETURNABLE_SPENT;
     return has_review ? (enum payment_review)(why - RETURNABLE_REVIEW) : REVIEW_NONE;
 }

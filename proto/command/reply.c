@@ -28,6 +28,8 @@ static const struct {
     [REVIEW_PAYMENT_UNKNOWN] =
         {"PAYMENT_UNKNOWN", "Another report may describe the same money. holdfast lacks the "
                             "payment ID of one of the two, and cannot compare them." CHECK_FIRST},
+    [REVIEW_REFUND_FAILED] = {"REFUND_FAILED",
+                              "You may have sent this money by other means." CHECK_FIRST},
 };
 
 const char *payment_review_code(enum payment_review review)

@@ -121,6 +121,8 @@ enum payment_review {
     REVIEW_ORDER_LOST = 1,      /* in a restore, or with events that PostgreSQL has lost */
     REVIEW_ORDER_DELETED = 2,   /* it was pruned, or forgotten by a cluster without a database */
     REVIEW_PAYMENT_UNKNOWN = 3, /* the report or the order lacks the payment's ID */
+    REVIEW_REFUND_FAILED =
+        4, /* only of a listed debt; no reply has it, and its flags have no room for it */
 };
 const char *payment_review_code(enum payment_review review);   /* "ORDER_LOST"; "" for none */
 const char *payment_review_advice(enum payment_review review); /* sentences; "" for none */

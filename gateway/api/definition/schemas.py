@@ -302,8 +302,8 @@ UNCOVERED = "the order's units that the shelf cannot cover after the orders that
 PAYMENT_STATE = one_of("to_return", "returned")
 ACCEPT_OUTDATED = field(FLAG, "confirms that the order is correct although PostgreSQL has lost data since it was placed; "
                               "send it only after the problem ORDER_OUTDATED", default=False)
-REVIEW: Fields = {"review_reason": field(TEXT, "why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or "
-                                         "PAYMENT_UNKNOWN; do not refund such a payment automatically")}
+REVIEW: Fields = {"review_reason": field(TEXT, "why you may not owe this money after all: ORDER_LOST, ORDER_DELETED, "
+                                         "PAYMENT_UNKNOWN or REFUND_FAILED; do not refund such a payment automatically")}
 
 DENIAL: Fields = {
     "user_id!": "Id",

@@ -321,8 +321,8 @@ static const struct ctl_command rows[] = {
      "\n"
      "A refund that failed at the payment platform is listed too, with the reason REFUND_FAILED.\n"
      "\n"
-     "A payment with a review reason may have paid its order after all. Check your own records\n"
-     "before you refund it.",
+     "A payment with a review reason may have paid its order after all, or may be a failed refund\n"
+     "that you have paid by other means. Check your own records before you refund it.",
      "holdfastctl payment list\n",
      OPTIONS(LIST_OPTIONS),
      READS(LIST_PAYMENTS,

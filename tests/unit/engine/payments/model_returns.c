@@ -299,6 +299,7 @@ void model_list_debt(struct model *m, struct str payment, int order, int64_t amo
     v->shard = order_id_shard(c.payment.order);
     v->payment_order = c.payment.order;
     model_describe_payment(v, &c, "REFUND_FAILED");
+    v->review = REVIEW_REFUND_FAILED;
     model_return_add(m, &c, RESULT_ORDER_NOT_PAYABLE, 0);
     struct model_return *p = &m->returns[m->returns_count - 1];
     p->is_debt = true;
