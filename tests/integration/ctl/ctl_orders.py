@@ -240,7 +240,7 @@ def repeated_options(s):
 def exchanges_that_leave_skus_out(s):
     def follow(refusal, purpose):
         command, = re.findall(f"holdfastctl (.*)  # {purpose}", refusal.stderr)
-        new = s.json("support", re.sub(r" --cluster-key-file \S+", "", command))["order_id"]
+        new = s.json("support", re.sub(r" --cluster-key-file \S+", "", command).replace("m=1", "m=0"))["order_id"]
         return s.shown(f"order get {new}")["HOLDS"]
 
     for purpose, holds in (("keeps", "silk=1 kids=2"), ("gives", "silk=1")):

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/check.h"
 #include "proto/command/command.h"
@@ -14,14 +13,11 @@
 struct unnamed_sku {
     const char *id;
     uint32_t held;
-    uint32_t likeness; /* the length of its longest common prefix with an added SKU */
-    bool is_kept;      /* by the command that is shown */
 };
 
 struct comparison {
     size_t added_count; /* a SKU is added if the order gets more of it */
-    struct str added[ORDER_LINES_MAX];
-    size_t zero_count; /* of the order's SKUs that are named as SKU=0 */
+    size_t zero_count;  /* of the order's SKUs that are named as SKU=0 */
     size_t unnamed_count;
     struct unnamed_sku unnamed[ORDER_LINES_MAX];
 };
@@ -47,19 +43,6 @@ static uint64_t count_wanted(const struct command *c, size_t first, struct str s
     return units;
 }
 
-static uint32_t measure_likeness(const struct comparison *x, struct str sku)
-{
-    uint32_t longest = 0;
-    for (const struct str *added = x->added; added < x->added + x->added_count; added++) {
-        uint32_t size = 0;
-        while (size < MIN(sku.len, added->len) && sku.ptr[size] == added->ptr[size]) {
-            size++;
-        }
-        longest = MAX(longest, size);
-    }
-    return longest;
-}
-
 static void compare(const struct ctl *ctl, const Holdfast__Order *o, const struct command *c,
                     struct comparison *x)
 {
@@ -68,7 +51,7 @@ static void compare(const struct ctl *ctl, const Holdfast__Order *o, const struc
         struct str sku = c->order_exchange.lines[i].sku;
         bool is_last_mention = count_wanted(c, i + 1, sku) == 0;
         if (is_last_mention && count_wanted(c, 0, sku) > count_held(o, sku)) {
-            x->added[x->added_count++] = sku;
+            x->added_count++;
         }
     }
     for (size_t i = 0; i < o->n_lines; i++) {
@@ -80,25 +63,9 @@ static void compare(const struct ctl *ctl, const Holdfast__Order *o, const struc
         if (option_names_sku(ctl, sku)) {
             x->zero_count++;
         } else {
-            x->unnamed[x->unnamed_count++] = (struct unnamed_sku){
-                .id = o->lines[i]->sku, .held = held, .likeness = measure_likeness(x, sku)};
+            x->unnamed[x->unnamed_count++] =
+                (struct unnamed_sku){.id = o->lines[i]->sku, .held = held};
         }
-    }
-}
-
-/* Each added SKU replaces one, which is probably the one with the most similar ID. The order keeps the others. */
-static void choose_kept(struct comparison *x)
-{
-    size_t replaced_count = x->added_count - MIN(x->zero_count, x->added_count);
-    for (size_t kept_count = 0; kept_count + replaced_count < x->unnamed_count; kept_count++) {
-        struct unnamed_sku *least = nullptr;
-        for (struct unnamed_sku *s = x->unnamed; s < x->unnamed + x->unnamed_count; s++) {
-            if (!s->is_kept && (least == nullptr || s->likeness <= least->likeness)) {
-                least = s;
-            }
-        }
-        CHECK(least != nullptr);
-        least->is_kept = true;
     }
 }
 
@@ -127,12 +94,11 @@ static void show_command(const struct ctl *ctl, const struct comparison *x, bool
     struct text options = TEXT_INIT;
     append_given_options(ctl, &options);
     for (const struct unnamed_sku *s = x->unnamed; s < x->unnamed + x->unnamed_count; s++) {
-        text_appendf(&options, " --line %s=%" PRIu32, shell_word(s->id),
-                     keeps && s->is_kept ? s->held : 0);
+        text_appendf(&options, " --line %s=%" PRIu32, shell_word(s->id), keeps ? s->held : 0);
     }
     ctl_hint("holdfastctl order exchange %s%s  # %s", ctl_text(ctl, "ORDER"),
              text_cstring(&options),
-             keeps ? "keeps what is not replaced" : "gives back all of them");
+             keeps ? "keeps them; write 0 for those that are replaced" : "gives back all of them");
     text_close(&options);
 }
 
@@ -150,7 +116,6 @@ enum ctl_exit exchange_lines_check(const struct ctl *ctl, const Holdfast__Order 
     }
     ctl_say("nothing was changed: the new order gets only the units in --line, which leaves out "
             "more SKUs than it adds. Name each of them with the units that stay, or with 0");
-    choose_kept(&x);
     show_command(ctl, &x, true);
     show_command(ctl, &x, false);
     return CTL_USAGE;
