@@ -311,7 +311,7 @@ static void refuse_outdated(struct session *s, uint64_t id)
 
 uint32_t session_format_required(const struct node *node)
 {
-    return format_max(engine_format(node->group->engine), FORMAT_SERVED);
+    return format_max((uint32_t)engine_format(node->group->engine), FORMAT_SERVED);
 }
 
 bool session_is_outdated(const struct session *s)
