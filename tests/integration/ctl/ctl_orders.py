@@ -250,6 +250,9 @@ def exchanges_that_leave_skus_out(s):
         assert "no units" in s.run("support", f"order exchange {order} --user bo --line m=0 --line kids=0", USAGE).stderr
         assert s.shown(f"order get {order}")["HOLDS"] == "m=1 kids=2"
         assert follow(refusal, purpose) == holds, refusal.stderr
+    one_of_two = f"order exchange {s.paid('twins', '--line m=2')} --line kids"
+    assert "--line m=2" in s.run("support", one_of_two, USAGE).stderr
+    s.run("support", f"{one_of_two} --line m=1")
 
 
 def hand_overs(s):

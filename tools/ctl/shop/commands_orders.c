@@ -173,8 +173,8 @@ static const struct ctl_command rows[] = {
      "Unshipped units go on sale again. Shipped units require --restock or --no-restock, and\n"
      "a part of a partly shipped order line requires --shipped or --unshipped.\n"
      "\n"
-     "--line lists all units of the new order. If it leaves out more SKUs than it adds, name\n"
-     "each of those as SKU=0.\n"
+     "--line lists all units of the new order. If it leaves out more SKUs or more units than\n"
+     "it adds, name each SKU that is left out as SKU=0.\n"
      "\n"
      "After a hand-over, the previous owner has none of the order's units. If the new owner\n"
      "gets fewer, the others are refunded, which requires --restock or --no-restock.",

@@ -17,7 +17,9 @@ struct unnamed_sku {
 
 struct comparison {
     size_t added_count; /* a SKU is added if the order gets more of it */
-    size_t zero_count;  /* of the order's SKUs that are named as SKU=0 */
+    int64_t
+        lost_units;    /* those of the order's SKUs that the new order lacks, less the added ones */
+    size_t zero_count; /* of the order's SKUs that are named as SKU=0 */
     size_t unnamed_count;
     struct unnamed_sku unnamed[ORDER_LINES_MAX];
 };
@@ -52,6 +54,7 @@ static void compare(const struct ctl *ctl, const Holdfast__Order *o, const struc
         bool is_last_mention = count_wanted(c, i + 1, sku) == 0;
         if (is_last_mention && count_wanted(c, 0, sku) > count_held(o, sku)) {
             x->added_count++;
+            x->lost_units -= (int64_t)(count_wanted(c, 0, sku) - count_held(o, sku));
         }
     }
     for (size_t i = 0; i < o->n_lines; i++) {
@@ -60,6 +63,7 @@ static void compare(const struct ctl *ctl, const Holdfast__Order *o, const struc
         if (held == 0 || count_wanted(c, 0, sku) > 0) {
             continue;
         }
+        x->lost_units += held;
         if (option_names_sku(ctl, sku)) {
             x->zero_count++;
         } else {
@@ -111,11 +115,12 @@ enum ctl_exit exchange_lines_check(const struct ctl *ctl, const Holdfast__Order 
     }
     struct comparison x = {};
     compare(ctl, o, c, &x);
-    if (x.unnamed_count == 0 || x.unnamed_count + x.zero_count <= x.added_count) {
+    bool replaces_all = x.unnamed_count + x.zero_count <= x.added_count && x.lost_units <= 0;
+    if (x.unnamed_count == 0 || replaces_all) {
         return CTL_OK;
     }
     ctl_say("nothing was changed: the new order gets only the units in --line, which leaves out "
-            "more SKUs than it adds. Name each of them with the units that stay, or with 0");
+            "more than it adds. Name each SKU of the order with the units that stay, or with 0");
     show_command(ctl, &x, true);
     show_command(ctl, &x, false);
     return CTL_USAGE;
