@@ -4525,7 +4525,7 @@ export interface components {
              * @description decimal places of the currency's minor unit: 2 for EUR, 0 for JPY; absent where ISO 4217 names none
              */
             currency_decimals?: number;
-            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            /** @description why you may not owe this money after all: ORDER_LOST, ORDER_DELETED, PAYMENT_UNKNOWN or REFUND_FAILED; do not refund such a payment automatically */
             review_reason?: string;
         };
         Payment: {
@@ -4569,7 +4569,7 @@ export interface components {
              * @description the part of `amount` that is already refunded, if any
              */
             refunded_amount?: number;
-            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            /** @description why you may not owe this money after all: ORDER_LOST, ORDER_DELETED, PAYMENT_UNKNOWN or REFUND_FAILED; do not refund such a payment automatically */
             review_reason?: string;
         };
         OrderPayments: {
@@ -5663,7 +5663,7 @@ export interface components {
             order?: components["schemas"]["OrderId"];
             /** @description why the payment has to be returned: LATE, REFUND_FAILED or a refusal code */
             reason: string;
-            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            /** @description why you may not owe this money after all: ORDER_LOST, ORDER_DELETED, PAYMENT_UNKNOWN or REFUND_FAILED; do not refund such a payment automatically */
             review_reason?: string;
             /**
              * Format: date-time
@@ -5967,7 +5967,7 @@ export interface components {
             unreadable?: string;
             /** @description the refusal code */
             reason?: string;
-            /** @description why the payment may have paid its order after all: ORDER_LOST, ORDER_DELETED or PAYMENT_UNKNOWN; do not refund such a payment automatically */
+            /** @description why you may not owe this money after all: ORDER_LOST, ORDER_DELETED, PAYMENT_UNKNOWN or REFUND_FAILED; do not refund such a payment automatically */
             review_reason?: string;
         } & {
             /**
