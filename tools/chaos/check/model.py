@@ -28,8 +28,8 @@ Order = collections.namedtuple(
     "Order", "sale user items amount status pay_by version changed deadline left extras refunded consumed progress "
     "replaces replaced_by paid_with requoted", defaults=((), 0, (), None, None, None, None, False))
 # paid: what was paid for some units. unassigned: the refunded money of their order that belongs to no units. refund: what a
-# refund of them returns unless it states an amount.
-Worth = collections.namedtuple("Worth", "paid unassigned refund")
+# refund of them returns unless it states an amount. credit: what they pay for in an exchange.
+Worth = collections.namedtuple("Worth", "paid unassigned refund credit")
 Lease = collections.namedtuple("Lease", "owner token expires")
 Offer = collections.namedtuple("Offer", "price most allowance")
 
@@ -348,13 +348,16 @@ class Model:
         """Returns the Worth of some of the holder's units. paid: the order that has the money."""
         price, held = self.sales[paid.sale].price, paid.amount - paid.refunded
         goods = price(paid.items)
-        for_gone_units = self._paid_for(paid, max(goods - self._credit_for(holder, price(holder.left)), 0))
+        gone = max(goods - self._credit_for(holder, price(holder.left)), 0)
+        for_gone_units = self._paid_for(paid, gone)
         for_items = self._paid_for(paid, self._credit_for(holder, price(items)))
         balance = paid.refunded - for_gone_units
         refund = for_items
         if dict(items) == dict(holder.left):  # The charges go back with the last unit, but a fee stays kept.
             refund = paid.amount - for_gone_units if -balance > self._rounding_max(paid, holder) else held
-        return Worth(paid=for_items, unassigned=max(balance, 0), refund=min(refund, held))
+        charges_of_gone_units = share(sum(amount for _, amount in paid.extras if amount > 0), gone, goods)
+        credit = max(for_items - max(balance - charges_of_gone_units, 0), 0)
+        return Worth(paid=for_items, unassigned=max(balance, 0), refund=min(refund, held), credit=credit)
 
     def _rounding_max(self, paid, holder):
         """Each share of a discount or of an exchange's credit was rounded down. Only what is kept beyond that is a fee."""

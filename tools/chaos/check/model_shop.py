@@ -118,7 +118,7 @@ class Shop(Model):
         new = new._replace(extras=(("Exchange credit", -used), *waived), paid_with=money, pay_by=None)
         first = self.orders[money]
         worth = self._worth(first, old, trade.given)
-        cheaper_by = self._paid_for(first, credit - used) - min(worth.paid, worth.unassigned)
+        cheaper_by = self._paid_for(first, credit - used) - (worth.paid - worth.credit)
         back = min(max(cheaper_by, 0), first.amount - first.refunded)
         changes = self._in_turn(self._exchange_paid(number, new, back, call.get("restock", True), index))
         return self._answer("OK", changes, items[0][0], order=number, amount=0, state=PAID, paid_with=money, refunded_now=back)
@@ -147,7 +147,7 @@ class Shop(Model):
         def paid_for(amount: int) -> int:
             return int(self._paid_for(first, self._credit_for(old, amount)))
         worth = self._worth(first, old, trade.given)
-        credit = max(worth.paid - worth.unassigned, 0)
+        credit = worth.credit
         before, after = self._size(trade.given), self._size(trade.taken)
         if by_buyer and after.parts > before.parts and (after.units > before.units or after.pack > before.pack):
             money_left = max(first.amount - first.refunded - paid_for(price(trade.staying)), 0)
