@@ -119,24 +119,6 @@ def test_format_10_asks_for_the_amount(shop):
     assert shop.cluster.ctl_json("order", "refund", order, "--line", "shirt")["refunded_now"] == 3000
 
 
-def test_format_10_asks_whether_a_reported_refund_is_meant(shop):
-    """The platform reports a refund before support records it. Only Gil's was recorded first."""
-    for user in ("fay", "gil"):
-        shop.orders[user] = shop.cluster.ctl_json("order", "place", "T", "--user", user, "--line", "coat")["order_id"]
-        shop.post(user, "pay", {"payment_id": user, "amount": 10000, "currency": "EUR"})
-    shop.post("gil", "refund", {"amount": 2000})
-    for user in ("fay", "gil"):
-        shop.cluster.ctl("payment", "refunded", user, "--total", "20.00", "--currency", "EUR")
-    command = "order", "refund", shop.orders["fay"], "--amount", "20.00"
-    shop.cluster.ctl(*command, status=REFUSED, says="add --additional")
-    shop.time.forget_orders(32 * DAY_MS)
-    asked = shop.post("fay", "refund", SCRATCH, 409)
-    assert [asked[name] for name in ("code", "field", "unassigned_amount")] == ["AMBIGUOUS_REQUEST", "additional", 2000], asked
-    assert shop.post("gil", "refund", SCRATCH)["refunded_amount"] == 4000
-    assert shop.post("fay", "refund", {**SCRATCH, "additional": True})["refunded_amount"] == 4000
-    assert shop.cluster.ctl_json(*command, "--additional")["refunded_now"] == 2000
-
-
 def test_format_10_keeps_a_failed_refund_owed(shop):
     order = shop.orders["eve"]
 
@@ -184,6 +166,24 @@ def test_format_10_withdraws_goodwill(shop):
     report(13000, "dispute", 30)
     assert report(3000, "won", 40)["detail"] == "100.00 EUR that had gone back are here again."
     shop.cluster.ctl("audit", "--postgres-url", shop.url)
+
+
+def test_format_10_asks_whether_a_reported_refund_is_meant(shop):
+    """The platform reports a refund before support records it. Only Gil's was recorded first."""
+    for user in ("fay", "gil"):
+        shop.orders[user] = shop.cluster.ctl_json("order", "place", "T", "--user", user, "--line", "coat")["order_id"]
+        shop.post(user, "pay", {"payment_id": user, "amount": 10000, "currency": "EUR"})
+    shop.post("gil", "refund", {"amount": 2000})
+    for user in ("fay", "gil"):
+        shop.cluster.ctl("payment", "refunded", user, "--total", "20.00", "--currency", "EUR")
+    command = "order", "refund", shop.orders["fay"], "--amount", "20.00"
+    shop.cluster.ctl(*command, status=REFUSED, says="add --additional")
+    shop.time.forget_orders(32 * DAY_MS)
+    asked = shop.post("fay", "refund", SCRATCH, 409)
+    assert [asked[name] for name in ("code", "field", "unassigned_amount")] == ["AMBIGUOUS_REQUEST", "additional", 2000], asked
+    assert shop.post("gil", "refund", SCRATCH)["refunded_amount"] == 4000
+    assert shop.post("fay", "refund", {**SCRATCH, "additional": True})["refunded_amount"] == 4000
+    assert shop.cluster.ctl_json(*command, "--additional")["refunded_now"] == 2000
 
 
 if __name__ == "__main__":
