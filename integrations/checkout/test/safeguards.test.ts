@@ -201,4 +201,14 @@ describe("safeguards", () => {
         assert.equal(await holdOf(shop, purchase), "paid in Stripe's test mode")
         assert.equal(await recheck(id, 1), null)
     })
+
+    test("a payment that staff may have recorded by hand without its ID is left to them", async () => {
+        await shop.cluster.ctl("cluster", "format", "raise", "--to", "10", "--yes")
+        const purchase = await paidUnnoticed()
+        await shop.cluster.ctl("order", "pay", purchase.order)
+        await shop.idle()
+        await recheck(purchase.checkout.id, 0)
+        assert.deepEqual(purchase.checkout.paymentMade().refunds, [])
+        assert.match(alertsOf(shop, purchase).join(), /cannot tell whether/)
+    })
 })

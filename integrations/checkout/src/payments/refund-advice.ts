@@ -34,6 +34,9 @@ export const ADVICE = {
     disputed: "A refund has not been made, because the payment is disputed. Do not pay the buyer by other means: the dispute "
         + "may return the money. If you win it, the service makes the refund or writes to you again. "
         + "If you lose it, pay only what the buyer is still owed.",
+    doubtful: "The order was already recorded as paid, for example with `holdfastctl order pay`, and holdfast cannot tell whether "
+        + "that was this payment. The service has not refunded it. If the buyer has paid twice, refund it in Stripe's dashboard. "
+        + "Otherwise run `holdfastctl payment returned`, get the delivery address from Stripe, and make any later refund there.",
     marked: "The payment did not pay an order, but it is not on holdfast's list of payments to refund. Stripe still has the "
         + "money. Unless you have delivered something for it, refund it in Stripe's dashboard.",
     lost: "holdfast no longer has this payment's order or its units, which can happen after a restore. The service has not "

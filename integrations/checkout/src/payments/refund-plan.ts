@@ -26,6 +26,8 @@ export type Standing =
     | Accepted
     /** It is on the list of payments to refund. */
     | { is: "rejected" }
+    /** It is on that list for a review, because its order may have been paid with this very money. */
+    | { is: "doubtful" }
     /** It has paid no order, and somebody has taken it off that list. */
     | { is: "marked" }
     /** Its order is lost, and staff may have shipped it. */
@@ -216,6 +218,8 @@ function planStanding(money: Money, ledger: Ledger, standing: Standing): Decisio
     case "rejected":
         if (!obstacle) return { refund: rest, owed: rest }
         return { alerts: obstacleAlerts(money, ledger, obstacle, rest), owed: rest, obstacle }
+    case "doubtful":
+        return { alerts: [{ problem: "doubtful", amount: rest }] }
     case "marked":
         // After an obstacle, staff were asked to settle the payment themselves.
         return obstacle ? {} : { alerts: [{ problem: "marked", amount: rest }] }

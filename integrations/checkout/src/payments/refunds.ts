@@ -125,8 +125,9 @@ export class Refunds {
     }
 
     /** For a payment that did not pay its order, with holdfast's response to its report. */
-    async returnPayment({ outcome, reason, detail, order_id }: Schemas["PaymentOutcome"]): Promise<void> {
+    async returnPayment({ outcome, reason, review_reason, detail, order_id }: Schemas["PaymentOutcome"]): Promise<void> {
         this.ledger.match(this.settlements, this.money.refunds)
+        if (outcome === "rejected" && review_reason) return this.execute({ is: "doubtful" })
         if (reason === "AMOUNT_MISMATCH") await this.alert({ problem: "mismatch", amount: this.payment.amount }, detail)
         if (outcome === "unmatched") return this.execute({ is: "lost" })
         // If the money had gone back before the first report, holdfast ignores it even after a won dispute has listed it.
