@@ -99,6 +99,23 @@ static bool lower_allowance(const struct losses *l, struct sale_loss *s, const c
     return true;
 }
 
+/* `sale put` can refuse a new free offer unless it is told whether free orders wait. */
+static void state_free_orders(json_t *definition, const struct sale_loss *s)
+{
+    const char *sku;
+    json_t *fields;
+    json_object_foreach(s->offers, sku, fields)
+    {
+        const json_t *price = json_object_get(fields, "unit_price");
+        if (json_is_integer(price) && json_integer_value(price) == 0 &&
+            json_object_get(definition, "free_orders_wait") == nullptr) {
+            json_object_set_new(
+                definition, "free_orders_wait",
+                json_boolean(s->present != nullptr && s->present->free_orders_wait));
+        }
+    }
+}
+
 /* Sets the row's command to the `sale put` that restores the definition, if that changed. */
 static void add_definition(json_t *row, const struct sale_loss *s)
 {
@@ -115,6 +132,7 @@ static void add_definition(json_t *row, const struct sale_loss *s)
     if (s->is_backdated) {
         json_object_del(definition, "closes_at");
     }
+    state_free_orders(definition, s);
     json_object_foreach(s->offers, sku, fields)
     {
         write_offer(&offers, s, sku, fields, nullptr);
