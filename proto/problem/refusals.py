@@ -530,10 +530,10 @@ STATE = (
                 "r->detail == AMBIGUOUS_HAND_OVER":
                     Says("The previous owner keeps nothing after a hand-over, so the units that the new owner does not get "
                          "would be refunded. An order cannot be split.",
-                         "Leave out `lines` to hand over all units. To refund the others, send `restock: true` to put them "
-                         "on sale again, or `restock: false` to write them off.",
-                         "leave out --line to hand over all units; to refund the others, add --restock to put them on sale "
-                         "again, or --no-restock to write them off"),
+                         "Leave out `lines` to hand over all units. To refund the others, send `restock: true` if they are in "
+                         "your warehouse and can be sold, or else `restock: false` to write them off.",
+                         "leave out --line to hand over all units; to refund the others, add --restock if they are in your "
+                         "warehouse and can be sold, or else --no-restock to write them off"),
                 "r->detail == AMBIGUOUS_UNSHIPPED && r->amount > 0":
                     Says("This amount is all that the order has left, so the refund also gives back units that are not recorded "
                          "as shipped.",

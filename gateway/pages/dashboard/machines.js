@@ -89,6 +89,6 @@ export function showMoney(payments) {
     put($(".money p"), count(payments.length, "payment") + (payments.length >= 500 ? " and more" : "") + (oldest < Infinity ? `, the oldest ${duration(now() - oldest)} ago` : ""))
     put($(".money .advice"), refundAdvice().listed)
     const doubtful = payments.filter(p => p.review_reason).length
-    put($(".money .review"), doubtful ? `Check ${count(doubtful, "payment")} before you refund: the money may have paid an order that is no longer on record. Look for REVIEW in holdfastctl payment list.` : "")
+    put($(".money .review"), doubtful ? `Check ${count(doubtful, "payment")} before you refund: you may not owe this money. Look for REVIEW in holdfastctl payment list.` : "")
     show($(".money ul"), sumsOf(payments).map(sum => make("li", { textContent: sum })))
 }

@@ -247,6 +247,7 @@ def exchanges_that_leave_skus_out(s):
         order = s.paid(purpose, "--line m --line kids=2")
         refusal = s.run("support", f"order exchange {order} --line silk --waive-difference", USAGE)
         s.run("support", f"order exchange {order} --line silk --line m=0 --waive-difference", USAGE)
+        s.run("support", f"order exchange {order} --line silk --line kids --waive-difference", USAGE)
         assert "no units" in s.run("support", f"order exchange {order} --user bo --line m=0 --line kids=0", USAGE).stderr
         assert s.shown(f"order get {order}")["HOLDS"] == "m=1 kids=2"
         assert follow(refusal, purpose) == holds, refusal.stderr
@@ -262,7 +263,7 @@ def hand_overs(s):
     order = s.paid("ida", "--line m=3 --line kids")
     status, said = at_terminal(order, "--user jon --line m=2 --line kids").finish()  # a script cannot answer a question
     assert status == 0 and "from ida: m=3 kids=1" in said, said
-    assert "jon does not get these units, which go on sale again: m=1\r" in said, said
+    assert "jon does not get these units, which would go on sale again: m=1\r" in said, said
 
     # There is no warning if all units are handed over.
     for options, warns in (("--user kim", False), ("--user lea --line m=2 --line kids=0 -o json", True)):

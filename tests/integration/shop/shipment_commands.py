@@ -98,7 +98,7 @@ def test_requests_with_two_meanings(shop: Shop) -> None:
     shop.ctl("order", "exchange", unshipped, "--user", "bob", "--line", "cap", status=REFUSED, says="keeps nothing")
     assert "both shipped and unshipped" in post(partly, "refund", {}, 409)["detail"]
     shop.ctl("order", "refund", unshipped, status=REFUSED, says="--no-restock to write them off")
-    shop.ctl("order", "exchange", shipped, "--line", "beret", status=REFUSED, says="--restock if they are back")
+    shop.ctl("order", "exchange", shipped, "--line", "beret=2", status=REFUSED, says="--restock if they are back")
     shop.ctl("order", "exchange", partly, "--line", "cap", status=REFUSED, says="--unshipped to cancel")
     shop.ctl("order", "refund", partly, "--restock", "--no-restock", status=USAGE, says="give either")
     shop.ctl("order", "exchange", partly, "--line", "cap", "--shipped", "--unshipped", status=USAGE, says="give either")

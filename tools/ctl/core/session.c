@@ -19,6 +19,7 @@
 #include "proto/record/new_id.h"
 #include "proto/record/order_id.h"
 #include "proto/record/tool_key.h"
+#include "proto/recovery/restore_key.h"
 #include "tools/ctl/core/ctl.h"
 #include "tools/ctl/core/host_config.h"
 #include "tools/ctl/core/outcome.h"
@@ -308,6 +309,9 @@ static enum ctl_exit refuse_shipment_on_hold(struct ctl *ctl, uint64_t order)
 /* Whether the hold after a restore refuses this command only until the list of losses is applied. */
 static bool waits_for_losses(struct ctl *ctl, const struct command *c)
 {
+    if (restore_key_has_prefix(c)) {
+        return false;
+    }
     if (c->kind == COMMAND_STOCK_COUNT) {
         return ctl_may(ctl, CREDENTIAL_MANAGER);
     }
@@ -319,7 +323,8 @@ static enum ctl_exit refuse_before_losses(struct ctl *ctl)
     ctl_print_problem(ctl, PROBLEM_ON_HOLD);
     ctl_say("the cluster is on hold, and has not resumed selling: nothing was changed. After a "
             "restore, the list of losses may add the same units");
-    ctl_hint("holdfastctl cluster apply-losses, then this command again");
+    ctl_hint("holdfastctl status, which says why the cluster is on hold");
+    ctl_hint("after a restore: holdfastctl cluster apply-losses FILE, then this command again");
     ctl_hint("if you will apply no further row of that list: this command again, with an "
              "--idempotency-key that begins with restore-");
     return CTL_REFUSED;

@@ -365,7 +365,7 @@ void losses_list_returnable(struct losses *l, const char *id, const json_t *even
     } else if (strcmp(losses_text(event, "review_reason"), "OTHER_HISTORY") == 0) {
         state = ", unless the other history took it: check your own records before you return it";
     } else if (losses_text(event, "review_reason")[0] != '\0') {
-        state = ", unless it paid one that is gone: check your own records before you return it";
+        state = ", unless you do not owe it: check your own records before you return it";
     }
     if (returned) {
         state = ", and was returned";

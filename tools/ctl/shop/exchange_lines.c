@@ -17,9 +17,8 @@ struct unnamed_sku {
 
 struct comparison {
     size_t added_count; /* a SKU is added if the order gets more of it */
-    int64_t
-        lost_units;    /* those of the order's SKUs that the new order lacks, less the added ones */
-    size_t zero_count; /* of the order's SKUs that are named as SKU=0 */
+    int64_t lost_units; /* that the order gives back, less the added ones */
+    size_t zero_count;  /* of the order's SKUs that are named as SKU=0 */
     size_t unnamed_count;
     struct unnamed_sku unnamed[ORDER_LINES_MAX];
 };
@@ -60,10 +59,11 @@ static void compare(const struct ctl *ctl, const Holdfast__Order *o, const struc
     for (size_t i = 0; i < o->n_lines; i++) {
         struct str sku = str_from(o->lines[i]->sku);
         uint32_t held = (uint32_t)count_held(o, sku);
-        if (held == 0 || count_wanted(c, 0, sku) > 0) {
+        uint64_t wanted = count_wanted(c, 0, sku);
+        x->lost_units += wanted < held ? (int64_t)(held - wanted) : 0;
+        if (held == 0 || wanted > 0) {
             continue;
         }
-        x->lost_units += held;
         if (option_names_sku(ctl, sku)) {
             x->zero_count++;
         } else {
@@ -102,7 +102,8 @@ static void show_command(const struct ctl *ctl, const struct comparison *x, bool
     }
     ctl_hint("holdfastctl order exchange %s%s  # %s", ctl_text(ctl, "ORDER"),
              text_cstring(&options),
-             keeps ? "keeps them; write 0 for those that are replaced" : "gives back all of them");
+             keeps ? "keeps them; lower each number by the units that are replaced"
+                   : "gives back all of them");
     text_close(&options);
 }
 

@@ -561,7 +561,7 @@ static void announce_hand_over(struct ctl *ctl, const Holdfast__Order *o, const 
     }
     if (omitted.len > 0 && c->order_exchange.lines_count > 0) {
         bool restocks = c->order_exchange.restock || o->status != ORDER_PAID;
-        ctl_say("warning: %s does not get these units, which %s:%s", taker,
+        ctl_say("warning: %s does not get these units, which would %s:%s", taker,
                 restocks ? "go on sale again" : "leave the stock", text_cstring(&omitted));
     }
     text_close(&lost);
