@@ -89,7 +89,7 @@ void status_fill(struct node *n, Holdfast__NodeStatusResult *m, struct arena *ar
         m->shared_key_from = arena_text(arena, str_from(from));
     }
     char outdated[128];
-    if (session_find_older_service(n, session_format_required(n), outdated, sizeof outdated)) {
+    if (session_find_older_service(n, group_format(n->group), outdated, sizeof outdated)) {
         m->refused_program = arena_text(arena, str_from(outdated));
     }
     m->startup_phase = startup.phase;

@@ -309,14 +309,9 @@ static void refuse_outdated(struct session *s, uint64_t id)
     group_respond(s->node->group, &s->requester, id, &response);
 }
 
-uint32_t session_format_required(const struct node *node)
-{
-    return format_max((uint32_t)engine_format(node->group->engine), FORMAT_SERVED);
-}
-
 bool session_is_outdated(const struct session *s)
 {
-    return s->format_newest != 0 && s->format_newest < session_format_required(s->node);
+    return s->format_newest != 0 && s->format_newest < group_format(s->node->group);
 }
 
 /* A client begins each link with a status request, which shows its release. A node without data asks in the same way as an

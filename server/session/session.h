@@ -42,9 +42,8 @@ uint32_t sessions_shared_key(const struct sessions *all, const char **from);
 /* Answers with a status alone: group_respond_status. */
 void session_respond_status(struct session *s, uint64_t id, Holdfast__Status status,
                             const char *message);
-/* The data format that a program must know. An older one would misread replies, and would not say which fields a request omits. */
-uint32_t session_format_required(const struct node *node);
-/* Whether the session's program does not know that format. It gets only the node's status. */
+/* Whether the session's program does not know the cluster's data format. It would misread replies, and would not say which fields
+ * a request omits, so it gets only the node's status. */
 bool session_is_outdated(const struct session *s);
 /* Marks the session as that of a service or of an outdated program, whose release delays the raise of the data format.
  * kind is a literal such as "gateway". */
