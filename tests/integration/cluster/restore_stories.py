@@ -114,7 +114,7 @@ def test_half_of_an_exchange_asks_for_a_count() -> None:
         shop.save()
         order = shop.ctl("order", "place", "drop", "--user", "ann", "--line", "mug=8")["order_id"]
         shop.pay(order, 800)
-        shop.ctl("order", "exchange", order, "--line", "hat=1", "--no-restock")
+        shop.ctl("order", "exchange", order, "--line", "mug=0", "--line", "hat=1", "--no-restock")
         shop.wait_for_database()
         shop.server.sql("DELETE FROM holdfast.outbox WHERE type = 'order.exchange_placed' OR payload ->> 'kind' = 'refund'",
                         shop.url)
