@@ -119,12 +119,6 @@ def test_seven_days(stack):
     c.wait("the raise", lambda: week.format()["format"] == 10)
     assert seconds(week.format()["raised_at"]) >= due
     c.wait("the lease is released", lambda: not week.leases())
-
-    # An older program cannot say which fields a request omits, so the cluster would have to guess.
-    c.holdfastctl = programs.path(old, "holdfastctl")
-    c.ctl("sku", "put", "late", status=REFUSED, says="too old for the cluster's data format")
-    c.holdfastctl = programs.path(BUILD, "holdfastctl")
-    c.ctl("sku", "get", "late", status=REFUSED, says="NOT_FOUND")
     assert c.ctl_json("status")["raise_due_at"] is None
     c.check_digests()
 
@@ -158,6 +152,12 @@ def test_previous_release_begins_the_count_again(stack):
 
     assert c.ctl_json("cluster", "format", "raise", "--to", 10, "--yes")["format"] == 10
     c.wait("the lease is released", lambda: not week.leases())
+
+    # An older program cannot say which fields a request omits, so the cluster would have to guess.
+    c.holdfastctl = programs.path(old, "holdfastctl")
+    c.ctl("sku", "put", "late", status=REFUSED, says="too old for the cluster's data format")
+    c.holdfastctl = programs.path(BUILD, "holdfastctl")
+    c.ctl("sku", "get", "late", status=REFUSED, says="not found")
 
 
 def test_postgres(stack):
