@@ -570,7 +570,8 @@ STATE = (
                          "Send `shipped: true` to take back shipped units, or `shipped: false` to cancel unshipped ones.",
                          "add --shipped to take back shipped units, or --unshipped to cancel unshipped ones"),
                 "r->detail == AMBIGUOUS_AMOUNT":
-                    Says("This order has refunded more than the price of its returned units, and that money may have been for these.",
+                    Says("This order has refunded more than the price of its returned units, and that money may have been "
+                         "for these.",
                          "Send `amount` with the money to refund now: what was paid for the units, or less if the earlier "
                          "refund was for them.",
                          "add --amount with the money to refund now: what was paid for the units, or less if the earlier "
